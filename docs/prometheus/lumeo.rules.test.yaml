@@ -10,7 +10,7 @@ tests:
       - {series: 'lumeo_snapshot_cow_used_ratio{host="db1",vg="vg0",lv="s"}', values: '0.69x20'}
       - {series: 'lumeo_snapshot_invalid{host="db1",vg="vg0",lv="s"}', values: '0x20'}
       - {series: 'lumeo_thin_pool_data_used_bytes{host="db1",vg="vg0",pool="p"}', values: '79x20'}
-      - {series: 'lumeo_thin_pool_data_size_bytes{host="db1",vg="vg0",pool="p"}', values: '100x20'}
+      - {series: 'lumeo_thin_pool_data_capacity_bytes{host="db1",vg="vg0",pool="p"}', values: '100x20'}
       - {series: 'lumeo_vg_free_bytes{host="db1",vg="vg0"}', values: '10x20'}
       - {series: 'lumeo_vg_extension_step_bytes{host="db1",vg="vg0"}', values: '10x20'}
       - {series: 'lumeo_thin_pool_time_to_full_seconds{host="db1",vg="vg0",pool="p",resource="data",quantile="0.1"}', values: '700000x20'}
@@ -28,9 +28,9 @@ tests:
       - {series: 'lumeo_host_up{host="db1"}', values: '1x20'}
       - {series: 'lumeo_snapshot_cow_used_ratio{host="db1",vg="vg0",lv="s"}', values: '0.7x5 0.8x5 0.9x5'}
       - {series: 'lumeo_thin_pool_data_used_bytes{host="db1",vg="vg0",pool="p"}', values: '85x20'}
-      - {series: 'lumeo_thin_pool_data_size_bytes{host="db1",vg="vg0",pool="p"}', values: '100x20'}
+      - {series: 'lumeo_thin_pool_data_capacity_bytes{host="db1",vg="vg0",pool="p"}', values: '100x20'}
       - {series: 'lumeo_thin_pool_metadata_used_bytes{host="db1",vg="vg0",pool="p"}', values: '86x20'}
-      - {series: 'lumeo_thin_pool_metadata_size_bytes{host="db1",vg="vg0",pool="p"}', values: '100x20'}
+      - {series: 'lumeo_thin_pool_metadata_capacity_bytes{host="db1",vg="vg0",pool="p"}', values: '100x20'}
       - {series: 'lumeo_filesystem_avail_bytes{host="db1",vg="vg0",lv="l",mountpoint="/srv"}', values: '4x20'}
       - {series: 'lumeo_filesystem_size_bytes{host="db1",vg="vg0",lv="l",mountpoint="/srv"}', values: '100x20'}
     promql_expr_test:
@@ -69,7 +69,7 @@ tests:
       - {series: 'lumeo_policy_volumes{policy="m"}', values: '0x30'}
       - {series: 'lumeo_growth_rule_objects{rule="g"}', values: '0x30'}
       - {series: 'lumeo_snapshots_left_behind{host="db1",policy="o"}', values: '3x30'}
-      - {series: 'lumeo_thin_pool_metadata_size_bytes{host="db1",vg="vg0",pool="p"}', values: '99x30'}
+      - {series: 'lumeo_thin_pool_metadata_capacity_bytes{host="db1",vg="vg0",pool="p"}', values: '99x30'}
       - {series: 'lumeo_thin_pool_metadata_needed_bytes{host="db1",vg="vg0",pool="p"}', values: '100x30'}
       - {series: 'lumeo_policy_failed{host="db1",policy="n"}', values: '1x30'}
       - {series: 'lumeo_verification_failed{host="db1",policy="n"}', values: '1x30'}

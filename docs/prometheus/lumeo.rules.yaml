@@ -167,7 +167,7 @@ groups:
           description: "The snapshot's copy-on-write store overflowed, so its content is permanently lost. The origin is not affected, but cannot be rolled back to this snapshot."
           next_steps: "lvs -o+lv_snapshot_invalid,origin {{ $labels.vg }}/{{ $labels.lv }} # read-only; run it on host {{ $labels.host }}\nTake a new snapshot with a larger copy-on-write store."
       - alert: PoolMetadataFull
-        expr: "lumeo_thin_pool_metadata_used_bytes / lumeo_thin_pool_metadata_size_bytes >= 0.7"
+        expr: "lumeo_thin_pool_metadata_used_bytes / lumeo_thin_pool_metadata_capacity_bytes >= 0.7"
         labels:
           severity: warning
           threshold: "0.7"
@@ -176,7 +176,7 @@ groups:
           description: "When the metadata is full, the pool becomes read-only and needs a repair, even if data space is free."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only\nDelete unneeded snapshots: each uses more metadata as it diverges from its origin."
       - alert: PoolMetadataFull
-        expr: "lumeo_thin_pool_metadata_used_bytes / lumeo_thin_pool_metadata_size_bytes >= 0.85"
+        expr: "lumeo_thin_pool_metadata_used_bytes / lumeo_thin_pool_metadata_capacity_bytes >= 0.85"
         labels:
           severity: critical
           threshold: "0.85"
@@ -185,7 +185,7 @@ groups:
           description: "When the metadata is full, the pool becomes read-only and needs a repair, even if data space is free."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only\nDelete unneeded snapshots: each uses more metadata as it diverges from its origin."
       - alert: PoolMetadataFull
-        expr: "lumeo_thin_pool_metadata_used_bytes / lumeo_thin_pool_metadata_size_bytes >= 0.9"
+        expr: "lumeo_thin_pool_metadata_used_bytes / lumeo_thin_pool_metadata_capacity_bytes >= 0.9"
         labels:
           severity: critical
           threshold: "0.9"
@@ -194,7 +194,7 @@ groups:
           description: "When the metadata is full, the pool becomes read-only and needs a repair, even if data space is free."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only\nDelete unneeded snapshots: each uses more metadata as it diverges from its origin."
       - alert: PoolDataFull
-        expr: "lumeo_thin_pool_data_used_bytes / lumeo_thin_pool_data_size_bytes >= 0.8"
+        expr: "lumeo_thin_pool_data_used_bytes / lumeo_thin_pool_data_capacity_bytes >= 0.8"
         labels:
           severity: warning
           threshold: "0.8"
@@ -203,7 +203,7 @@ groups:
           description: "When the pool is full, writes to all of its volumes block and then fail, even if the volumes show free space."
           next_steps: "Extend the pool, trim its file systems, or delete unneeded snapshots.\nlumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: PoolDataFull
-        expr: "lumeo_thin_pool_data_used_bytes / lumeo_thin_pool_data_size_bytes >= 0.85"
+        expr: "lumeo_thin_pool_data_used_bytes / lumeo_thin_pool_data_capacity_bytes >= 0.85"
         labels:
           severity: warning
           threshold: "0.85"
@@ -212,7 +212,7 @@ groups:
           description: "When the pool is full, writes to all of its volumes block and then fail, even if the volumes show free space."
           next_steps: "Extend the pool, trim its file systems, or delete unneeded snapshots.\nlumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: PoolDataFull
-        expr: "lumeo_thin_pool_data_used_bytes / lumeo_thin_pool_data_size_bytes >= 0.9"
+        expr: "lumeo_thin_pool_data_used_bytes / lumeo_thin_pool_data_capacity_bytes >= 0.9"
         labels:
           severity: critical
           threshold: "0.9"
@@ -220,6 +220,24 @@ groups:
           summary: "Data of pool {{ $labels.vg }}/{{ $labels.pool }} on {{ $labels.host }} is {{ $value | humanizePercentage }} full"
           description: "When the pool is full, writes to all of its volumes block and then fail, even if the volumes show free space."
           next_steps: "Extend the pool, trim its file systems, or delete unneeded snapshots.\nlumeo doctor --host '{{ $labels.host }}' # read-only"
+      - alert: PoolDiskFull
+        expr: "lumeo_thin_pool_disk_used_ratio >= 0.9"
+        labels:
+          severity: warning
+          threshold: "0.9"
+        annotations:
+          summary: "The disk under pool {{ $labels.vg }}/{{ $labels.pool }} on {{ $labels.host }} is nearly full"
+          description: "The pool's files take disk space as they are written. When the disk is full, writes to all volumes fail, even if the pool is not full."
+          next_steps: "Free or add space on the disk that holds the pool's files.\nlumeo doctor --host '{{ $labels.host }}' # read-only"
+      - alert: PoolDiskFull
+        expr: "lumeo_thin_pool_disk_used_ratio >= 0.95"
+        labels:
+          severity: critical
+          threshold: "0.95"
+        annotations:
+          summary: "The disk under pool {{ $labels.vg }}/{{ $labels.pool }} on {{ $labels.host }} is nearly full"
+          description: "The pool's files take disk space as they are written. When the disk is full, writes to all volumes fail, even if the pool is not full."
+          next_steps: "Free or add space on the disk that holds the pool's files.\nlumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: SnapshotFull
         expr: "lumeo_snapshot_cow_used_ratio >= 0.7"
         labels:

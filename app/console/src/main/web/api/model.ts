@@ -151,6 +151,8 @@ export interface Pool extends StorageObject {
   usedBytes: number;
   /** In bytes of client data; null unless the other sizes are raw. */
   usable: { sizeBytes: number; usedBytes: number } | null;
+  capacityBytes: number;
+  metadataCapacityBytes: number | null;
   metadataSizeBytes: number | null;
   metadataUsedBytes: number | null;
   metadataThresholds: Thresholds | null;

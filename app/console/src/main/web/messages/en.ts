@@ -430,6 +430,8 @@ export const en = {
       `${all} × the size of the pool, ${volumes} × without snapshots`,
     usable: 'Usable space',
     raw: 'Raw space',
+    limitedByDisk: 'The disk under the pool does not have space for all of it.',
+    autoExtended: 'The pool is extended automatically.',
     extendMetadata: 'Extend metadata',
     discards: 'Discards',
     newBlocks: 'New blocks',

@@ -38,6 +38,8 @@ export const problemsZh: Record<string, string> = {
   'pool-metadata-full.meaning': '写满后，无论还有多少数据空间，整个存储池都会变为只读并需要修复。',
   'pool-data-full.title': '{host} 上的{term} {pool} 的数据空间已用 {value}',
   'pool-data-full.meaning': '写满后，池中所有卷的写入都会等待并最终失败，即使卷本身看起来还有空间。',
+  'pool-disk-full.title': '{host} 上的{term} {pool} 所在的磁盘即将写满',
+  'pool-disk-full.meaning': '池的文件在写入时才占用磁盘空间。磁盘写满后，即使池未满，所有卷的写入也会失败。',
   'snapshot-full.title': '{host} 上的快照 {volume} 已用掉其存储区的 {value}',
   'snapshot-full.meaning': '达到 100 % 时快照会失效，内容丢失；源卷不受影响。',
   'file-system-full.title': '{host} 上的文件系统 {mountpoint} 只剩 {value}',

@@ -425,6 +425,8 @@ export const zh: Messages = {
       `存储池大小的 ${all} 倍，不计快照为 ${volumes} 倍`,
     usable: '可用空间',
     raw: '裸容量',
+    limitedByDisk: '池所在的磁盘没有足够的空间容纳整个池。',
+    autoExtended: '池会自动扩容。',
     extendMetadata: '扩容元数据',
     discards: '丢弃模式',
     newBlocks: '新数据块',

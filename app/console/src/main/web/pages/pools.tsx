@@ -40,15 +40,15 @@ export function Pools({ system }: { system?: string }) {
     {
       key: 'data',
       title: t.pools.data,
-      show: (each) => <Usage label={each.name} used={each.usedBytes} whole={each.sizeBytes} thresholds={each.thresholds} />,
-      by: (each) => each.usedBytes / (each.sizeBytes || 1),
+      show: (each) => <Usage label={each.name} used={each.usedBytes} whole={each.capacityBytes} thresholds={each.thresholds} />,
+      by: (each) => each.usedBytes / (each.capacityBytes || 1),
     },
     {
       key: 'metadata',
       title: t.pools.metadata,
       show: (each) =>
-        each.metadataSizeBytes !== null && (
-          <Usage label={each.name} used={each.metadataUsedBytes ?? 0} whole={each.metadataSizeBytes} thresholds={each.metadataThresholds} />
+        each.metadataCapacityBytes !== null && (
+          <Usage label={each.name} used={each.metadataUsedBytes ?? 0} whole={each.metadataCapacityBytes} thresholds={each.metadataThresholds} />
         ),
       isExtra: true,
     },
@@ -107,19 +107,26 @@ function Details({ pool }: { pool: Located<Pool> }) {
   const volumes = useStorage('volumes', pool.system).data?.filter(({ poolUuid }) => poolUuid === pool.uuid) ?? [];
   const hasMap = useSystem(pool.system)?.served;
   const allocation = useResource<Allocation>(hasMap ? at(pool.system, 'pools', pool.uuid, 'allocation') : null).data;
+  const isNominal = pool.capacityBytes === pool.sizeBytes;
   const times = (size: number): string => count(Math.round((10 * size) / (pool.sizeBytes || 1)) / 10, language);
   return (
     <>
       <AlertsOf system={pool.system} subject={pool.uuid} />
       <div className="two">
-        {pool.usable && <Filled title={t.pools.usable} whole={pool.usable.sizeBytes} used={pool.usable.usedBytes} />}
-        <Filled title={pool.usable ? t.pools.raw : t.pools.data} whole={pool.sizeBytes} used={pool.usedBytes} thresholds={pool.thresholds} />
-        {pool.metadataSizeBytes !== null && (
-          <Filled title={t.pools.metadata} whole={pool.metadataSizeBytes} used={pool.metadataUsedBytes ?? 0} thresholds={pool.metadataThresholds} />
+        {isNominal && pool.usable && <Filled title={t.pools.usable} whole={pool.usable.sizeBytes} used={pool.usable.usedBytes} />}
+        <Filled title={isNominal && pool.usable ? t.pools.raw : t.pools.data} whole={pool.capacityBytes} used={pool.usedBytes} thresholds={pool.thresholds} />
+        {pool.metadataCapacityBytes !== null && (
+          <Filled title={t.pools.metadata} whole={pool.metadataCapacityBytes} used={pool.metadataUsedBytes ?? 0} thresholds={pool.metadataThresholds} />
         )}
       </div>
       <Facts>
         <Fact name={t.kind}>{t.held[pool.kind] ?? pool.kind}</Fact>
+        {!isNominal && (
+          <Fact name={t.size}>
+            {bytes(pool.sizeBytes)}
+            <p className="hint">{pool.capacityBytes < pool.sizeBytes ? t.pools.limitedByDisk : t.pools.autoExtended}</p>
+          </Fact>
+        )}
         {pool.thin && (
           <Fact name={t.pools.promised}>
             {bytes(pool.virtualBytes)}

@@ -126,11 +126,11 @@ function Space({ volume, others }: Of & { others: number }) {
       {pool && (
         <>
           <p className="figure">
-            {bytes(taken)} <span>{t.volumes.ofPool(bytes(pool.sizeBytes))}</span>
+            {bytes(taken)} <span>{t.volumes.ofPool(bytes(pool.capacityBytes))}</span>
           </p>
           <Bar
             label={t.volumes.share}
-            whole={pool.sizeBytes}
+            whole={pool.capacityBytes}
             shares={
               freed === null
                 ? [{ kind: 'used', label: t.used, value: taken }]

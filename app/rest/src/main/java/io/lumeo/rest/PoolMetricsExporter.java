@@ -2,7 +2,6 @@ package io.lumeo.rest;
 
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.ApiResponse;
-import io.lumeo.pools.IoCountersView;
 import io.lumeo.pools.NbdExportView;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.ThinPoolView;
@@ -87,9 +86,7 @@ record PoolMetricsExporter(PoolHandle volumes, String version) {
         all.gauge(
             "connections", "NBD clients that use the export.", NbdExportView::connectionCount));
     // Traffic only of exports that clients use or have used: a pool may have very many idle ones.
-    var active =
-        exports.stream()
-            .filter(one -> one.connectionCount() > 0 || !one.io().equals(IoCountersView.NONE));
+    var active = exports.stream().filter(NbdExportView::hasBeenUsed);
     var used = new MetricFamilyBuilder<>("export", active.toList(), labels);
     write(
         out,

@@ -35,6 +35,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /// A pool that this process serves over NBD, on a Unix socket, TCP or both.
@@ -229,10 +230,19 @@ public final class ServedPool implements Closeable {
   }
 
   private static IoCountersView io(Map<NbdCommand, NbdCommandStatistics> commands) {
-    var none = new NbdCommandStatistics(0, 0, 0);
+    var none = new NbdCommandStatistics(0, 0, 0, 0);
     var read = commands.getOrDefault(NbdCommand.READ, none);
     var written = commands.getOrDefault(NbdCommand.WRITE, none);
-    return new IoCountersView(read.bytes(), written.bytes(), read.requests(), written.requests());
+    var flushed = commands.getOrDefault(NbdCommand.FLUSH, none);
+    return new IoCountersView(
+        read.bytes(),
+        written.bytes(),
+        read.requests(),
+        written.requests(),
+        flushed.requests(),
+        TimeUnit.NANOSECONDS.toMillis(read.deviceNanos()),
+        TimeUnit.NANOSECONDS.toMillis(written.deviceNanos()),
+        TimeUnit.NANOSECONDS.toMillis(flushed.deviceNanos()));
   }
 
   private NbdExportView view(ThinVolume volume, List<String> clients, IoCountersView io) {

@@ -91,8 +91,8 @@ final class StartupBanner {
 
   /// A note for nearly full disks: a new pool is a sparse file.
   private String lowSpaceWarning(ThinPoolView pool) {
-    long free = server.files().data().toFile().getUsableSpace();
-    return server.createdPool() && free < pool.dataSizeBytes()
+    long free = pool.dataFreeBytes();
+    return free < pool.dataSizeBytes() - pool.dataUsedBytes()
         ? ("\nThe disk has only %s free. Writes fail when the disk is full, even if the"
                 + " pool is not.\n")
             .formatted(ByteSize.format(free))

@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /// A REST client that authenticates with the owner token from the server directory.
 final class ApiClient implements AutoCloseable {
@@ -34,9 +35,7 @@ final class ApiClient implements AutoCloseable {
   HttpResponse<String> send(String method, String path, String body, String... headers)
       throws IOException, InterruptedException {
     var request =
-        HttpRequest.newBuilder(URI.create(address + "/api/v1" + path))
-            .header(
-                "Authorization", "Bearer " + Files.readString(directory.resolve("token")).strip())
+        request("/api/v1" + path)
             .method(
                 method, body.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(body));
     if (!body.isEmpty()) {
@@ -46,6 +45,21 @@ final class ApiClient implements AutoCloseable {
       request.setHeader(headers[i], headers[i + 1]);
     }
     return http.send(request.build(), BodyHandlers.ofString());
+  }
+
+  /// Returns the lines of the endless event stream, which the caller must close.
+  Stream<String> events() throws IOException, InterruptedException {
+    return http.send(request("/api/v1/events").build(), BodyHandlers.ofLines()).body();
+  }
+
+  /// Returns the Prometheus page.
+  String metrics() throws IOException, InterruptedException {
+    return http.send(request("/metrics").build(), BodyHandlers.ofString()).body();
+  }
+
+  private HttpRequest.Builder request(String path) throws IOException {
+    return HttpRequest.newBuilder(URI.create(address + path))
+        .header("Authorization", "Bearer " + Files.readString(directory.resolve("token")).strip());
   }
 
   /// Sends a request that must succeed and returns the response object.

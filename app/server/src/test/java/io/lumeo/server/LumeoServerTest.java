@@ -850,7 +850,7 @@ class LumeoServerTest extends LumeoServerTestBase {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void newPoolWarnsWhenLargerThanFreeDiskSpace(boolean less) throws Exception {
+  void everyStartWarnsWhenThePoolIsLargerThanFreeDiskSpace(boolean less) throws Exception {
     long bytes = less ? 2 * directory.toFile().getUsableSpace() : 1 << 20;
     var format = format("--data-size=" + bytes, "--meta-size=16M", "--block-size=1M");
     try (var server = LumeoServer.start(options(PoolFiles.in(directory), format))) {
@@ -860,8 +860,8 @@ class LumeoServerTest extends LumeoServerTestBase {
           .isEqualTo(less);
     }
     try (var server = start()) {
-      assertThat(new StartupBanner(server, directory, "lumeo").text())
-          .doesNotContain("The disk has");
+      assertThat(new StartupBanner(server, directory, "lumeo").text().contains("The disk has"))
+          .isEqualTo(less);
     }
   }
 

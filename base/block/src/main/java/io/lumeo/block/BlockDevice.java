@@ -3,6 +3,7 @@ package io.lumeo.block;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.util.Optional;
 
 /// A random-access block device, addressed in bytes. Files, memory, thin devices, cluster volumes
 /// and the tests' crash-simulating disk implement it, and the NBD server can export any of them.
@@ -129,4 +130,18 @@ public interface BlockDevice extends Closeable {
       throw new StorageException.OutOfRange(offset, lengthBytes, sizeBytes());
     }
   }
+
+  /// Measures the file system that stores this device; empty unless the device is a regular file.
+  ///
+  /// @throws IOException if the file cannot be examined
+  default Optional<HostSpace> hostSpace() throws IOException {
+    return Optional.empty();
+  }
+
+  /// The space of the file system under a file.
+  ///
+  /// @param device the file system's device number
+  /// @param freeBytes the space that is available without privileges
+  /// @param allocatedBytes the space that the file occupies; less than its size if it is sparse
+  record HostSpace(long device, long sizeBytes, long freeBytes, long allocatedBytes) {}
 }

@@ -8,6 +8,7 @@ import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributes;
+import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
@@ -211,6 +212,11 @@ public final class FileDevice implements BlockDevice {
   @Override
   public long sizeBytes() {
     return sizeBytes;
+  }
+
+  @Override
+  public Optional<HostSpace> hostSpace() throws IOException {
+    return regular ? descriptor.hostSpace() : Optional.empty();
   }
 
   @Override

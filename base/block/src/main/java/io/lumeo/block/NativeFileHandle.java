@@ -9,6 +9,7 @@ import java.lang.ref.Reference;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributes;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
@@ -213,6 +214,23 @@ class NativeFileHandle {
     }
   }
 
+  /// The space of a regular file and of its file system; empty if the handle is closed or the file
+  /// system does not report it.
+  Optional<BlockDevice.HostSpace> hostSpace() throws IOException {
+    try {
+      long allocatedBytes = begin() ? LinuxSyscalls.allocatedBytes(fd) : -Errno.EBADF;
+      var file = procPath().toFile();
+      long sizeBytes = allocatedBytes < 0 ? 0 : file.getTotalSpace();
+      return sizeBytes == 0
+          ? Optional.empty()
+          : Optional.of(
+              new BlockDevice.HostSpace(
+                  device(), sizeBytes, file.getUsableSpace(), allocatedBytes));
+    } finally {
+      end();
+    }
+  }
+
   private static long retryOnEintr(LongSupplier call) {
     long result;
     do {
@@ -221,7 +239,7 @@ class NativeFileHandle {
     return result;
   }
 
-  // The following methods are safe only before the handle is shared with other threads.
+  // The following methods are safe only before the handle is shared, or while it is pinned.
 
   /// A path to the open file that stays valid if the file is renamed or deleted.
   Path procPath() {

@@ -1,7 +1,30 @@
 package io.lumeo.pools;
 
+import io.lumeo.storage.VolumeIoCounters;
+
 /// The read and write counters of an export since the server started. Two samples give a rate.
-public record IoCountersView(long readBytes, long writtenBytes, long readCount, long writeCount) {
+///
+/// @param readMillis the total duration of all reads; likewise for writes and flushes
+
+public record IoCountersView(
+    long readBytes,
+    long writtenBytes,
+    long readCount,
+    long writeCount,
+    long flushCount,
+    long readMillis,
+    long writeMillis,
+    long flushMillis) {
   /// All counters zero.
-  public static final IoCountersView NONE = new IoCountersView(0, 0, 0, 0);
+  public static final IoCountersView NONE = new IoCountersView(0, 0, 0, 0, 0, 0, 0, 0);
+
+  VolumeIoCounters toModel() {
+    return new VolumeIoCounters(
+        readCount,
+        readBytes,
+        readMillis,
+        writeCount + flushCount,
+        writtenBytes,
+        writeMillis + flushMillis);
+  }
 }

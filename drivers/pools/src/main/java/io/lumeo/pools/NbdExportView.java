@@ -1,6 +1,9 @@
 package io.lumeo.pools;
 
+import io.lumeo.storage.VolumeIoCounters;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// The status of an NBD export.
@@ -23,5 +26,17 @@ public record NbdExportView(
   /// The URI to connect to, over the Unix socket if there is one; null if there is none.
   @Nullable String address() {
     return uri == null ? tcpUri : uri;
+  }
+
+  /// Whether clients use the export or have used it.
+  public boolean hasBeenUsed() {
+    return connectionCount > 0 || !io.equals(IoCountersView.NONE);
+  }
+
+  /// The counters of the exports that have been used, by name.
+  public static Map<String, VolumeIoCounters> ioCounters(List<NbdExportView> exports) {
+    return exports.stream()
+        .filter(NbdExportView::hasBeenUsed)
+        .collect(Collectors.toMap(NbdExportView::name, export -> export.io().toModel()));
   }
 }

@@ -1,6 +1,7 @@
 package io.lumeo.pools;
 
 import io.lumeo.storage.plan.Change;
+import io.lumeo.thin.AutoExtendConfig;
 import java.util.List;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
@@ -69,6 +70,16 @@ public sealed interface PoolAction {
   record ExtendMetadata(long sizeBytes) implements PoolAction {}
 
   record Configure(Change.SetPoolOptions options) implements PoolAction {}
+
+  /// Enables auto-extend by percentages.
+  record AutoExtend(int thresholdPercent, int stepPercent, @Nullable Long maximumBytes)
+      implements PoolAction {
+    AutoExtendConfig config() {
+      return new AutoExtendConfig(
+          new AutoExtendConfig.Proportional(thresholdPercent, stepPercent),
+          maximumBytes == null ? AutoExtendConfig.UNLIMITED : maximumBytes);
+    }
+  }
 
   /// Sends a dm-thin message to the pool.
   record Message(String text) implements PoolAction {}

@@ -1,5 +1,6 @@
 package io.lumeo.pools;
 
+import io.lumeo.pools.PoolAction.AutoExtend;
 import io.lumeo.pools.PoolAction.Clone;
 import io.lumeo.pools.PoolAction.Configure;
 import io.lumeo.pools.PoolAction.CreateVolume;
@@ -47,6 +48,7 @@ final class PoolActionChecker {
       case ExtendData a -> now.pool().status().dataTotalBytes() >= a.sizeBytes();
       case ExtendMetadata a -> now.pool().status().metadataTotalBytes() >= a.sizeBytes();
       case Configure a -> PoolOptionsUpdater.isInEffect(a.options(), now.pool());
+      case AutoExtend a -> a.config().equals(now.pool().options().autoExtension());
       case Trim _, Message _ -> false;
     };
   }
@@ -79,6 +81,7 @@ final class PoolActionChecker {
           ExtendData _,
           ExtendMetadata _,
           Configure _,
+          AutoExtend _,
           Message _ ->
           throw new AssertionError(action + " cannot be part of a multi-step plan");
     };

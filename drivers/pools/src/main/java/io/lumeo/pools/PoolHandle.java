@@ -2,11 +2,14 @@ package io.lumeo.pools;
 
 import static java.util.Objects.requireNonNull;
 
+import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.UnitFormat;
+import io.lumeo.storage.BackingFile;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.NbdExportNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.thin.AutoExtendConfig;
 import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolume;
@@ -36,6 +39,9 @@ public class PoolHandle implements Closeable {
 
   /// More than any screen shows; each costs a metadata block read.
   private static final int MAX_PARTS = 4096;
+
+  /// Elastic file systems report 8 EiB, which would overflow in sums and in JSON numbers.
+  private static final long MAX_DISK_BYTES = 1L << 52;
 
   private final ThinVolumeManager volumes;
   private final NbdExportController exportController;
@@ -115,6 +121,10 @@ public class PoolHandle implements Closeable {
     var status = summary.status();
     var options = summary.options();
     var extension = options.autoExtension();
+    var percentages =
+        extension != null && extension.step() instanceof AutoExtendConfig.Proportional step
+            ? step
+            : null;
     return new ThinPoolView(
         summary.name(),
         absolute(volumes.files().metadata()),
@@ -125,7 +135,7 @@ public class PoolHandle implements Closeable {
         status.dataBlockBytes(),
         status.dataTotalBytes(),
         status.dataUsedBytes(),
-        status.dataFreeBytes(),
+        Math.min(status.dataFreeBytes(), summary.dataCapacity().freeBytes()),
         status.metadataTotalBytes(),
         status.metadataUsedBytes(),
         summary.lowWaterBytes(),
@@ -135,8 +145,10 @@ public class PoolHandle implements Closeable {
         options.errorIfNoSpace(),
         options.noSpaceTimeout().toSeconds(),
         options.commitPeriod().toSeconds(),
-        extension == null ? null : extension.stepBytes(),
-        extension == null ? null : extension.maximumBytes(),
+        extension == null ? null : extension.step().bytesAt(status.dataTotalBytes()),
+        extension == null ? null : extension.limitBytes(),
+        percentages == null ? null : percentages.thresholdPercent(),
+        percentages == null ? null : percentages.stepPercent(),
         capacity.volumeCount(),
         capacity.snapshotCount(),
         capacity.virtualBytes(),
@@ -151,12 +163,33 @@ public class PoolHandle implements Closeable {
 
   PoolSummary summary() throws IOException {
     var file = volumes.files().metadata().getFileName().toString();
+    var extension = volumes.options().autoExtension();
+    long maxDataBytes = extension == null ? 0 : extension.maximumBytes();
+    long maxMetadataBytes = extension == null ? 0 : ThinVolumeManager.maxMetadataBytes();
     return new PoolSummary(
         file.endsWith(".meta") ? file.substring(0, file.lastIndexOf('.')) : file,
         volumes.uuid().toString(),
         volumes.changeCount(),
         volumes.status(),
-        volumes.options());
+        volumes.options(),
+        volumes
+            .dataHostSpace()
+            .map(disk -> backingFile(volumes.files().data(), disk, maxDataBytes))
+            .orElse(null),
+        volumes
+            .metadataHostSpace()
+            .map(disk -> backingFile(volumes.files().metadata(), disk, maxMetadataBytes))
+            .orElse(null));
+  }
+
+  private static BackingFile backingFile(Path path, BlockDevice.HostSpace disk, long maximumBytes) {
+    return new BackingFile(
+        path.toAbsolutePath().normalize().toString(),
+        Long.toHexString(disk.device()),
+        Math.min(disk.sizeBytes(), MAX_DISK_BYTES),
+        Math.min(disk.freeBytes(), MAX_DISK_BYTES),
+        disk.allocatedBytes(),
+        Math.min(maximumBytes, MAX_DISK_BYTES));
   }
 
   /// The caller may have another working directory. The last component is not resolved, so a device
@@ -226,6 +259,8 @@ public class PoolHandle implements Closeable {
           volumes.setOptions(
               PoolOptionsUpdater.apply(
                   a.options(), volumes.storedOptions(), volumes.status().dataBlockBytes()));
+      case PoolAction.AutoExtend a ->
+          volumes.setOptions(volumes.storedOptions().withAutoExtension(a.config()));
       case PoolAction.Message a -> volumes.message(a.text());
     }
     return 0;

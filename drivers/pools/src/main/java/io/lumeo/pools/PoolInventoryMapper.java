@@ -15,6 +15,7 @@ import io.lumeo.storage.health.PoolRemedies;
 import io.lumeo.storage.naming.NbdExportNameResolver;
 import io.lumeo.storage.naming.SnapshotNamingRules;
 import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.thin.AutoExtendConfig;
 import io.lumeo.thin.DiscardMode;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -85,9 +86,8 @@ final class PoolInventoryMapper {
   /// Returns the usage of the pool, followed by that of each volume.
   static List<UsageSample> usage(PoolState state) {
     var mapping = new PoolInventoryMapper(state);
-    var pool = state.pool();
     var samples = new ArrayList<UsageSample>();
-    samples.add(new UsageSample(pool.uuid(), data(pool), metadata(pool), pool.health()));
+    samples.add(UsageSample.of(mapping.pool()));
     for (var volume : state.volumes()) {
       samples.add(new UsageSample(state.uuid(volume), mapping.data(volume), null, mapping.health));
     }
@@ -101,7 +101,7 @@ final class PoolInventoryMapper {
         pool.name(),
         TRAITS,
         null,
-        data(pool),
+        pool.data(),
         metadata(pool),
         pool.status().dataBlockBytes(),
         pool.sequence(),
@@ -111,7 +111,9 @@ final class PoolInventoryMapper {
         capabilities(),
         RaidLayout.LINEAR,
         options(pool),
-        null);
+        null,
+        pool.dataFile(),
+        pool.metadataFile());
   }
 
   private static Pool.Options options(PoolSummary pool) {
@@ -124,13 +126,9 @@ final class PoolInventoryMapper {
         pool.lowWaterBytes(),
         options.readOnly(),
         options.noSpaceTimeout().toSeconds(),
-        extension == null ? 0 : extension.stepBytes(),
-        extension == null ? null : extension.maximumBytes(),
+        extension == null ? 0 : extension.step().bytesAt(pool.status().dataTotalBytes()),
+        extension == null ? null : extension.limitBytes(),
         options.commitPeriod().toSeconds());
-  }
-
-  private static SpaceUsage data(PoolSummary pool) {
-    return usage(pool.status().dataTotalBytes(), pool.status().dataUsedBytes());
   }
 
   private static SpaceUsage metadata(PoolSummary pool) {
@@ -147,12 +145,19 @@ final class PoolInventoryMapper {
     if (extension == null) {
       return null;
     }
+    if (extension.step() instanceof AutoExtendConfig.Proportional(int threshold, int step)) {
+      return new Pool.AutoExtendRule(threshold, step, true, extension.limitBytes());
+    }
     int free = percent(pool.lowWaterBytes(), pool.status().dataTotalBytes());
     return new Pool.AutoExtendRule(
         Math.clamp(100L - free, MIN_THRESHOLD_PERCENT, MAX_THRESHOLD_PERCENT),
-        Math.max(1, percent(extension.stepBytes(), pool.status().dataTotalBytes())),
+        Math.max(
+            1,
+            percent(
+                extension.step().bytesAt(pool.status().dataTotalBytes()),
+                pool.status().dataTotalBytes())),
         true,
-        extension.maximumBytes());
+        extension.limitBytes());
   }
 
   private static int percent(long part, long total) {

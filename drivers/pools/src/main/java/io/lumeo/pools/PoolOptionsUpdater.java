@@ -105,7 +105,8 @@ public final class PoolOptionsUpdater {
       SetPoolOptions change, @Nullable AutoExtendConfig now) throws StorageException {
     var step = change.autoExtendStepBytes();
     if (step == null && now != null) {
-      step = now.stepBytes();
+      return new AutoExtendConfig(
+          now.step(), requireNonNullElse(change.autoExtendMaximumBytes(), now.maximumBytes()));
     }
     if (step == null || step == 0) {
       if (change.autoExtendMaximumBytes() != null) {

@@ -28,6 +28,7 @@ import io.lumeo.storage.plan.Change.SetTags;
 import io.lumeo.storage.plan.Change.Trim;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.TrashPlanner;
+import io.lumeo.thin.AutoExtendConfig;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.volume.ThinVolume;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -357,6 +358,14 @@ final class PoolPlanner {
       return builder.note("the pool's metadata already has that size");
     }
     long size = roundUp(change.sizeBytes(), METADATA_BLOCK_BYTES);
+    var file = pool.metadataFile();
+    long missingBytes = file == null ? 0 : size - file.allocatedBytes() - file.diskFreeBytes();
+    if (file != null && missingBytes > 0) {
+      throw new StorageSystemException.OutOfSpace(
+          "cannot extend the pool's metadata to %s: %s; free or add space there"
+              .formatted(HumanFormat.bytes(size), file.describeDisk()),
+          missingBytes);
+    }
     return builder
         .step(
             "extend the pool's metadata to %s".formatted(HumanFormat.bytes(size)),
@@ -452,11 +461,9 @@ final class PoolPlanner {
             pool.uuid(), null, discards, null, null, errorIfNoSpace, null, null, null, null));
   }
 
-  private PoolAction.Configure autoExtendAction(
-      @Nullable Long lowWater, long step, @Nullable Long maximum) {
+  private PoolAction.Configure fixedStepAction(long step, @Nullable Long maximum) {
     return new PoolAction.Configure(
-        new SetPoolOptions(
-            pool.uuid(), lowWater, null, null, null, null, null, step, maximum, null));
+        new SetPoolOptions(pool.uuid(), null, null, null, null, null, null, step, maximum, null));
   }
 
   private PoolPlanBuilder setOptions(SetPoolOptions change) throws StorageSystemException {
@@ -510,61 +517,61 @@ final class PoolPlanner {
   private PoolPlanBuilder setAutoExtend(SetAutoExtend change) throws StorageSystemException {
     PoolChangeValidator.requirePool(state, change.pool());
     var rule = change.rule();
-    var wanted = rule == null ? autoExtendAction(null, 0, null) : autoExtendAction(rule);
+    var wanted = rule == null ? fixedStepAction(0, null) : autoExtendAction(rule);
     if (PoolActionChecker.isDone(wanted, state)) {
       return builder.note("the pool already has this setting");
     }
-    var before = pool.options().autoExtension();
-    var undo =
-        before == null
-            ? autoExtendAction(pool.lowWaterBytes(), 0, null)
-            : autoExtendAction(pool.lowWaterBytes(), before.stepBytes(), before.maximumBytes());
-    if (rule != null) {
-      builder.note(
-          "the pool auto-extends when less than %s is free, by %s at a time; both values"
-              + " stay fixed as the pool grows",
-          HumanFormat.bytes(Objects.requireNonNull(wanted.options().lowWaterBytes())),
-          HumanFormat.bytes(Objects.requireNonNull(wanted.options().autoExtendStepBytes())));
+    if (rule == null) {
+      return builder
+          .step("disable auto-extend", wanted, currentAutoExtend())
+          .expect("the pool keeps its current size");
     }
+    var maximum = rule.maximumBytes();
     return builder
         .step(
-            rule == null
-                ? "disable auto-extend"
-                : "enable auto-extend up to %s"
-                    .formatted(HumanFormat.bytes(Objects.requireNonNull(rule.maximumBytes()))),
+            "enable auto-extend up to %s"
+                .formatted(
+                    maximum == null ? "the free space of the disk" : HumanFormat.bytes(maximum)),
             wanted,
-            undo)
-        .expect(rule == null ? "the pool keeps its current size" : "the pool grows when it fills");
+            currentAutoExtend())
+        .expect(
+            "the pool's data and metadata each grow by %d %% when they are %d %% full",
+            rule.stepPercent(), rule.thresholdPercent());
   }
 
-  private PoolAction.Configure autoExtendAction(io.lumeo.storage.Pool.AutoExtendRule rule)
-      throws Refused {
-    var maximum = rule.maximumBytes();
-    if (maximum == null) {
-      throw new Refused("auto-extend of a Lumeo pool requires a maximum size");
+  private PoolAction currentAutoExtend() {
+    var now = pool.options().autoExtension();
+    if (now == null) {
+      return fixedStepAction(0, null);
     }
-    if (maximum <= pool.status().dataTotalBytes()) {
+    return switch (now.step()) {
+      case AutoExtendConfig.Fixed(long bytes) -> fixedStepAction(bytes, now.maximumBytes());
+      case AutoExtendConfig.Proportional(int threshold, int step) ->
+          new PoolAction.AutoExtend(threshold, step, now.limitBytes());
+    };
+  }
+
+  private PoolAction autoExtendAction(io.lumeo.storage.Pool.AutoExtendRule rule) throws Refused {
+    var maximum = rule.maximumBytes();
+    var now = pool.options().autoExtension();
+    if (maximum == null && pool.dataFile() == null) {
+      throw new Refused(
+          "the pool's data is not a file on a disk of known size; specify the size of its device as the auto-extend maximum");
+    }
+    if (maximum != null
+        && maximum <= pool.status().dataTotalBytes()
+        && (now == null || maximum != now.maximumBytes())) {
       throw new Refused(
           "the pool size of %s already reaches the maximum of %s; use a larger maximum"
               .formatted(
                   HumanFormat.bytes(pool.status().dataTotalBytes()), HumanFormat.bytes(maximum)));
     }
-    if (rule.thresholdPercent() < 1 || rule.thresholdPercent() > 99 || rule.stepPercent() < 1) {
-      throw new Refused(
-          ("invalid threshold %d %% or step %d %% for auto-extend: the threshold must be 1"
-                  + " to 99 and the step at least 1")
-              .formatted(rule.thresholdPercent(), rule.stepPercent()));
+    try {
+      var step = new AutoExtendConfig.Proportional(rule.thresholdPercent(), rule.stepPercent());
+      return new PoolAction.AutoExtend(step.thresholdPercent(), step.stepPercent(), maximum);
+    } catch (IllegalArgumentException invalid) {
+      throw new Refused(String.valueOf(invalid.getMessage()));
     }
-    long block = pool.status().dataBlockBytes();
-    return autoExtendAction(
-        blocks(pool.status().dataTotalBytes(), 100 - rule.thresholdPercent(), block),
-        blocks(pool.status().dataTotalBytes(), rule.stepPercent(), block),
-        maximum);
-  }
-
-  /// A share of a size in whole blocks, at least one.
-  private static long blocks(long bytes, int percent, long block) {
-    return Math.max(1, Math.ceilDiv(bytes / 100 * percent, block)) * block;
   }
 
   private PoolPlanBuilder activate(Activate change) throws StorageSystemException {

@@ -13,6 +13,7 @@ import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.StalePlan;
 import io.lumeo.storage.UsageSample;
+import io.lumeo.storage.VolumeIoCounters;
 import io.lumeo.storage.content.BlockDeviceRangeChannel;
 import io.lumeo.storage.content.CloneBasedInspector;
 import io.lumeo.storage.content.SnapshotDelta;
@@ -148,6 +149,11 @@ public final class PoolStorageSystem implements StorageSystem {
   @Override
   public List<UsageSample> usage() throws StorageSystemException {
     return PoolInventoryMapper.usage(readState());
+  }
+
+  @Override
+  public Map<String, VolumeIoCounters> ioCounters() throws StorageSystemException {
+    return withPool(pool -> NbdExportView.ioCounters(pool.exports()));
   }
 
   @Override

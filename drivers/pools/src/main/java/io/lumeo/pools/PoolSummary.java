@@ -1,17 +1,40 @@
 package io.lumeo.pools;
 
 import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.BackingFile;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.PoolStatus;
+import org.jspecify.annotations.Nullable;
 
 /// A pool at one moment, without its volumes.
 ///
 /// @param name that of its metadata file without `.meta`
 /// @param changeCount of its catalog
+/// @param dataFile null for a block device, like `metadataFile`
 record PoolSummary(
-    String name, String uuid, long changeCount, PoolStatus status, PoolOptions options) {
+    String name,
+    String uuid,
+    long changeCount,
+    PoolStatus status,
+    PoolOptions options,
+    @Nullable BackingFile dataFile,
+    @Nullable BackingFile metadataFile) {
+  /// With less than this, a disk is full: file systems refuse writes before they reach zero, and
+  /// the audit log's reserve is released in smaller steps.
+  private static final long MIN_DISK_FREE_BYTES = 1 << 20;
+
+  SpaceUsage data() {
+    return new SpaceUsage(
+        status.dataTotalBytes(), Math.clamp(status.dataUsedBytes(), 0, status.dataTotalBytes()));
+  }
+
+  SpaceUsage dataCapacity() {
+    return dataFile == null ? data() : dataFile.capacity(data());
+  }
+
   /// Returns the total of several monotonic counters, one of which every change increments. The
   /// transaction ID is excluded because it can be set back.
   long sequence() {
@@ -35,7 +58,7 @@ record PoolSummary(
               .withInstruction("stop the process that has the pool open, then run '{command}'"));
     }
     return switch (status.mode()) {
-      case WRITE -> HealthStatus.ok();
+      case WRITE -> diskHealth();
       case FAIL ->
           new HealthStatus(
               HealthStatus.State.FAILED,
@@ -78,6 +101,19 @@ record PoolSummary(
                       .withInstruction(
                           "stop the process that has the pool open, then run '{command}'"));
     };
+  }
+
+  /// The engine stays in its write mode on a full disk, and fails each write that needs space.
+  private HealthStatus diskHealth() {
+    if (dataFile == null
+        || !dataFile.isLimitedByDisk(data())
+        || dataCapacity().freeBytes() >= Math.max(MIN_DISK_FREE_BYTES, status.dataBlockBytes())) {
+      return HealthStatus.ok();
+    }
+    return new HealthStatus(
+        HealthStatus.State.OUT_OF_SPACE,
+        "the disk that holds %s is full, so writes that need new blocks fail"
+            .formatted(dataFile.path()));
   }
 
   /// Whether its metadata can be changed at all.

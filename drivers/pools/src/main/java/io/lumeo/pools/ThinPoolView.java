@@ -14,14 +14,17 @@ import org.jspecify.annotations.Nullable;
 /// @param needsCheck whether writes are rejected until the pool is checked
 /// @param transactionId an unsigned 64-bit value that volume managers set by compare-and-swap
 /// @param dataSizeBytes the size of the data device, in whole data blocks
+/// @param dataFreeBytes the unused data space, as far as the disk under the data file provides it
 /// @param lowWaterBytes the free space below which an event is raised
 /// @param discard the discard mode
 /// @param zeroNewBlocks whether a partly written new block is zeroed first
 /// @param errorIfNoSpace whether writes fail immediately when the pool is full
 /// @param noSpaceTimeoutSeconds how long they wait otherwise; 0 for no timeout
 /// @param commitPeriodSeconds the longest time that a change stays uncommitted without a flush
-/// @param autoExtendStepBytes the auto-extend step, or null if disabled
+/// @param autoExtendStepBytes the next auto-extend step, or null if disabled
 /// @param autoExtendMaximumBytes the auto-extend limit, or null
+/// @param autoExtendAtPercent the usage that triggers an extension; null unless the step is a
+///   percentage, like `autoExtendByPercent`
 /// @param virtualSizeBytes the total size of all volumes and snapshots
 /// @param overProvisioning `virtualSizeBytes` divided by `dataSizeBytes`
 /// @param overProvisioningWithoutSnapshots that ratio without snapshots
@@ -52,6 +55,8 @@ public record ThinPoolView(
     long commitPeriodSeconds,
     @Nullable Long autoExtendStepBytes,
     @Nullable Long autoExtendMaximumBytes,
+    @Nullable Integer autoExtendAtPercent,
+    @Nullable Integer autoExtendByPercent,
     int volumeCount,
     int snapshotCount,
     long virtualSizeBytes,

@@ -440,10 +440,10 @@ class PoolStorageSystemTest {
     pool.apply(new Change.SetAutoExtend(pool.pool(), null));
     assertThat(pool.system.inventory().pools().getFirst().autoExtend()).isNull();
     assertThat(pool.system.plan(new Change.SetAutoExtend(pool.pool(), null)).isEmpty()).isTrue();
-    assertRefused(
-        new Change.SetAutoExtend(pool.pool(), new AutoExtendRule(75, 25, true, null)),
-        Refused.class,
-        "requires a maximum");
+    var unlimited = new AutoExtendRule(75, 25, true, null);
+    pool.apply(new Change.SetAutoExtend(pool.pool(), unlimited));
+    pool.apply(new Change.ExtendPoolData(pool.pool(), 48 * MIB));
+    assertThat(pool.system.inventory().pools().getFirst().autoExtend()).isEqualTo(unlimited);
     assertRefused(
         new Change.SetAutoExtend(pool.pool(), new AutoExtendRule(75, 25, true, MIB)),
         Refused.class,
@@ -1078,7 +1078,7 @@ class PoolStorageSystemTest {
             0,
             9,
             0);
-    var pool = new PoolSummary(now.name(), now.uuid(), 0, status, now.options());
+    var pool = new PoolSummary(now.name(), now.uuid(), 0, status, now.options(), null, null);
     var none = new PoolState.VolumeIndex(List.of(), _ -> "", Map.of());
     var inventory = PoolInventoryMapper.of("s", new PoolState(pool, none, List.of(), NOW));
     var health = inventory.pools().getFirst().health();

@@ -18,20 +18,23 @@ final class FreeSpaceManager {
 
   private static final long SPACE_FOUND = -1;
   private static final long COMMIT_FIRST = -2;
-  private static final long EXTEND_FIRST = -3;
+  private static final long EXTEND_DATA_FIRST = -3;
+  private static final long EXTEND_METADATA_FIRST = -4;
 
   private final PoolState pool;
   private final PoolClock clock;
-  private final PoolAutoExtender extender;
+  private final PoolAutoExtender dataExtender;
+  private final PoolAutoExtender metadataExtender;
 
   // All guarded by the metadata lock.
 
   /// The number of batches of freed blocks that are being discarded and will soon be reusable.
   private int punching;
 
-  /// Whether a thread is extending the data device. Only one may do so at a time.
+  /// Whether a thread is extending a device. Only one may do so at a time.
   private boolean extending;
 
+  private boolean extensionScheduled;
   private boolean failFast;
 
   /// The no-space timer, while a writer is waiting.
@@ -43,16 +46,18 @@ final class FreeSpaceManager {
   private boolean dataLowRaised;
   private boolean metadataLowRaised;
 
-  /// Extends the data device. Called with no locks held, by one thread at a time.
+  /// Extends a device. Called with no locks held, by one thread at a time.
   @FunctionalInterface
-  interface DataExtender {
+  interface DeviceExtender {
     void extendTo(long newBytes) throws IOException;
   }
 
-  FreeSpaceManager(PoolState pool, PoolClock clock, DataExtender extender) {
+  FreeSpaceManager(PoolState pool, PoolClock clock, DeviceExtender data, DeviceExtender metadata) {
     this.pool = pool;
     this.clock = clock;
-    this.extender = new PoolAutoExtender(pool, clock, extender);
+    this.dataExtender = new PoolAutoExtender(PoolAutoExtender.Target.DATA, pool, clock, data);
+    this.metadataExtender =
+        new PoolAutoExtender(PoolAutoExtender.Target.METADATA, pool, clock, metadata);
   }
 
   /// A writer that waits for space.
@@ -67,7 +72,7 @@ final class FreeSpaceManager {
     void run() throws IOException;
   }
 
-  /// Waits until space is available. It commits to release freed blocks, extends the data device if
+  /// Waits until space is available. It commits to release freed blocks, extends a device if
   /// allowed, and fails if waiting cannot help. The caller must hold no locks.
   ///
   /// @param writer checked before each wait; throws to abort the write
@@ -80,8 +85,8 @@ final class FreeSpaceManager {
         commit.run();
         continue;
       }
-      if (seen == EXTEND_FIRST) {
-        autoExtend();
+      if (seen == EXTEND_DATA_FIRST || seen == EXTEND_METADATA_FIRST) {
+        autoExtend(seen == EXTEND_DATA_FIRST ? dataExtender : metadataExtender);
         continue;
       }
       // Notify listeners while the pool is still out of space.
@@ -93,8 +98,8 @@ final class FreeSpaceManager {
   }
 
   /// Returns [#SPACE_FOUND]; [#COMMIT_FIRST] if blocks were freed since the last commit;
-  /// [#EXTEND_FIRST] if the caller must extend the data device; or else the change counter to wait
-  /// on.
+  /// [#EXTEND_DATA_FIRST] or [#EXTEND_METADATA_FIRST] if the caller must extend that device; or
+  /// else the change counter to wait on.
   private long checkSpace(int commitsLeft) throws IOException {
     pool.lock();
     try {
@@ -103,6 +108,13 @@ final class FreeSpaceManager {
       if (!metadata.canAllocate(metadata.blocksForUpdate())) {
         if (commitsLeft > 0 && metadata.hasUnreleasedBlocks()) {
           return COMMIT_FIRST;
+        }
+        if (metadataExtender.isDue()) {
+          if (extending) {
+            return pool.changeCount();
+          }
+          extending = true;
+          return EXTEND_METADATA_FIRST;
         }
         checkLowWater();
         pool.setMode(PoolMode.OUT_OF_METADATA_SPACE, "no metadata block is free");
@@ -122,9 +134,9 @@ final class FreeSpaceManager {
         }
         return SPACE_FOUND;
       }
-      if (extender.isDue()) {
+      if (dataExtender.isDue()) {
         extending = true;
-        return EXTEND_FIRST;
+        return EXTEND_DATA_FIRST;
       }
       pool.setMode(PoolMode.OUT_OF_DATA_SPACE, "no data block is free");
       if (errorIfNoSpace()) {
@@ -194,11 +206,12 @@ final class FreeSpaceManager {
   // Events that add space; all under the metadata lock
 
   void onDataExtended() {
-    extender.resetBackoff();
+    dataExtender.resetBackoff();
     resumeIfDataIsFree("the data device was extended");
   }
 
   void onMetadataExtended() {
+    metadataExtender.resetBackoff();
     resumeIfMetadataIsFree("the metadata device was extended");
   }
 
@@ -255,7 +268,7 @@ final class FreeSpaceManager {
 
   // Extension; does disk I/O, so it runs without the lock
 
-  /// Acquires the exclusive right to extend the data device, until [#endExtension].
+  /// Acquires the exclusive right to extend a device, until [#endExtension].
   void beginExtension() {
     pool.awaitUntil(() -> {
       boolean free = !extending;
@@ -275,7 +288,7 @@ final class FreeSpaceManager {
   }
 
   /// The caller must have set `extending`.
-  private void autoExtend() {
+  private void autoExtend(PoolAutoExtender extender) {
     try {
       extender.extend();
     } finally {
@@ -283,29 +296,58 @@ final class FreeSpaceManager {
     }
   }
 
-  /// Extends before space runs out, unless space has been freed or another extension is running.
-  private void autoExtendAtLowWater() {
+  /// Extends the metadata until its usage is below the threshold, after any running extension. For
+  /// updates that cannot wait for space as writes do.
+  void extendMetadataIfLow() {
+    extendWhileLow(metadataExtender);
+  }
+
+  private void extendInBackground() {
     pool.lock();
     try {
-      if (extending || pool.isClosed() || !isDataLow() || !extender.isDue()) {
-        return;
-      }
-      extending = true;
+      extensionScheduled = false;
     } finally {
       pool.unlock();
     }
-    autoExtend();
+    extendWhileLow(metadataExtender); // first, because extending the data takes metadata
+    extendWhileLow(dataExtender);
     pool.events.deliver();
   }
 
-  private boolean isDataLow() {
-    return pool.metadata().freeDataBlocks() <= pool.options().lowWaterBlocks();
+  private void extendWhileLow(PoolAutoExtender extender) {
+    if (!isNeeded(extender)) {
+      return;
+    }
+    beginExtension();
+    try {
+      while (isNeeded(extender)) {
+        extender.extend();
+      }
+    } finally {
+      endExtension();
+    }
+  }
+
+  private boolean isNeeded(PoolAutoExtender extender) {
+    pool.lock();
+    try {
+      return !pool.isClosed() && extender.isNeeded();
+    } finally {
+      pool.unlock();
+    }
   }
 
   // Low water
 
-  /// Raises an event each time free space falls to a low-water mark.
+  /// Raises an event each time free space falls to a low-water mark, and schedules an automatic
+  /// extension if one is needed.
   void checkLowWater() {
+    if (!extensionScheduled
+        && !extending
+        && (dataExtender.isNeeded() || metadataExtender.isNeeded())) {
+      extensionScheduled = true;
+      clock.schedule(Duration.ZERO, this::extendInBackground);
+    }
     var metadata = pool.metadata();
     long mark = pool.options().lowWaterBlocks();
     long free = metadata.freeDataBlocks();
@@ -314,9 +356,6 @@ final class FreeSpaceManager {
     } else if (!dataLowRaised && mark > 0) {
       dataLowRaised = true;
       pool.events.add(new PoolEvent.DataLow(free, mark));
-      if (extender.isDue()) {
-        clock.schedule(Duration.ZERO, this::autoExtendAtLowWater);
-      }
     }
     long metadataMark = metadata.metadataLowWaterBlocks();
     long left = metadata.blocksLeftForChanges();

@@ -1,10 +1,12 @@
 package io.lumeo.thin;
 
+import io.lumeo.thin.metadata.PoolMetadata;
+import io.lumeo.thin.metadata.Superblock;
 import java.io.IOException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/// Extends the data device automatically, in steps, if the pool's options allow it.
+/// Extends the data or the metadata device automatically, in steps, if the pool's options allow it.
 ///
 /// A failed step (for example on a full disk) is reported once and retried with exponential
 /// backoff, because writers that wait for space check often and would repeat the failure each time.
@@ -15,9 +17,16 @@ final class PoolAutoExtender {
   static final Duration INITIAL_BACKOFF = Duration.ofSeconds(1);
   static final Duration MAX_BACKOFF = Duration.ofSeconds(30);
 
+  /// The device that is extended.
+  enum Target {
+    DATA,
+    METADATA
+  }
+
+  private final Target target;
   private final PoolState pool;
   private final PoolClock clock;
-  private final FreeSpaceManager.DataExtender extender;
+  private final FreeSpaceManager.DeviceExtender extender;
 
   /// The last failure and the options at that time, or null.
   private @Nullable Failure failure;
@@ -32,7 +41,9 @@ final class PoolAutoExtender {
 
   private record Failure(AutoExtendConfig extension, String reason) {}
 
-  PoolAutoExtender(PoolState pool, PoolClock clock, FreeSpaceManager.DataExtender extender) {
+  PoolAutoExtender(
+      Target target, PoolState pool, PoolClock clock, FreeSpaceManager.DeviceExtender extender) {
+    this.target = target;
     this.pool = pool;
     this.clock = clock;
     this.extender = extender;
@@ -41,6 +52,27 @@ final class PoolAutoExtender {
   /// Returns whether an extension is allowed now. Requires the metadata lock.
   boolean isDue() {
     return nextStep() != null;
+  }
+
+  /// Returns whether free space is low and an extension is allowed. Requires the metadata lock.
+  boolean isNeeded() {
+    var extension = pool.options().autoExtension();
+    return extension != null && isLow(extension) && isDue();
+  }
+
+  private boolean isLow(AutoExtendConfig extension) {
+    var metadata = pool.metadata();
+    if (target == Target.METADATA) {
+      return extension
+          .metadataStep()
+          .isReached(metadata.blocksLeftForChanges(), metadata.metadataBlocks());
+    }
+    long mark = pool.options().lowWaterBlocks();
+    return switch (extension.step()) {
+      case AutoExtendConfig.Fixed _ -> mark > 0 && metadata.freeDataBlocks() <= mark;
+      case AutoExtendConfig.Proportional step ->
+          step.isReached(metadata.freeDataBlocks(), metadata.dataBlocks());
+    };
   }
 
   /// Extends by one step, if still allowed. The caller must hold no locks.
@@ -75,12 +107,14 @@ final class PoolAutoExtender {
     if (failure != null && !failure.extension().equals(extension)) {
       resetBackoff();
     }
-    long current = pool.metadata().dataBlocks();
-    long step = Math.ceilDiv(extension.stepBytes(), pool.dataBlockBytes);
-    long target = Math.min(current + step, extension.maximumBytes() / pool.dataBlockBytes);
-    return target <= current || retry != null
-        ? null
-        : new Step(extension, target * pool.dataBlockBytes);
+    boolean isData = target == Target.DATA;
+    long blockBytes = isData ? pool.dataBlockBytes : Superblock.BLOCK_BYTES;
+    long current = isData ? pool.metadata().dataBlocks() : pool.metadata().metadataBlocks();
+    long maximum = (isData ? extension.maximumBytes() : PoolMetadata.maxBytes()) / blockBytes;
+    var step = isData ? extension.step() : extension.metadataStep();
+    long next =
+        Math.min(current + Math.ceilDiv(step.bytesAt(current * blockBytes), blockBytes), maximum);
+    return next <= current || retry != null ? null : new Step(extension, next * blockBytes);
   }
 
   private void onFailure(Failure current) {

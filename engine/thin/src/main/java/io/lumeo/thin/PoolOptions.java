@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// @param readOnly whether to open the pool read-only
 /// @param errorIfNoSpace whether writes to a full pool fail immediately instead of queueing
 /// @param noSpaceTimeout how long a write waits for space before it fails; zero waits indefinitely
-/// @param autoExtension the auto-extend settings of the data file, or null if disabled
+/// @param autoExtension the auto-extend settings, or null if disabled
 /// @param metadataCacheBytes the size limit of the cache of clean metadata blocks
 /// @param commitPeriod how long a metadata change may stay uncommitted without a flush; 1 to 300
 ///   seconds

@@ -3,6 +3,7 @@ package io.lumeo.thin;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.StorageException;
+import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.persistentdata.TransactionManager;
 import io.lumeo.thin.metadata.BlockMapping;
 import io.lumeo.thin.metadata.DataBlockSize;
@@ -44,7 +45,7 @@ public final class ThinPool implements Closeable {
 
   private ThinPool(PoolState state, PoolClock clock) {
     this.state = state;
-    this.space = new FreeSpaceManager(state, clock, this::growData);
+    this.space = new FreeSpaceManager(state, clock, this::growData, this::growMetadata);
     this.commits = new CommitCoordinator(state, space, clock);
     this.data = state.data;
     this.dataBlockBytes = state.dataBlockBytes;
@@ -905,13 +906,30 @@ public final class ThinPool implements Closeable {
   /// @throws StorageException.InvalidArgument if the metadata would shrink
   /// @throws IOException if the pool is not writable or an I/O error occurs
   public void extendMetadata(long newBytes) throws IOException {
+    space.beginExtension();
     try {
-      extendMetadataTo(
-          Math.min(newBytes / Superblock.BLOCK_BYTES, TransactionManager.MAX_BLOCKS), newBytes);
+      growMetadata(newBytes);
     } finally {
+      space.endExtension();
       deliverEvents();
     }
     commit();
+  }
+
+  /// Like [#growData], but preallocates the device, so that a full host disk cannot fail a commit.
+  private void growMetadata(long newBytes) throws IOException {
+    state.requireWritable();
+    long blocks = Math.min(newBytes / Superblock.BLOCK_BYTES, TransactionManager.MAX_BLOCKS);
+    long target = blocks * Superblock.BLOCK_BYTES;
+    var device = state.metadataDevice;
+    long before = device.sizeBytes();
+    if (target > before) {
+      device.extend(target);
+      device.writeZeroes(before, target - before, WriteZeroesMode.KEEP_ALLOCATED);
+    }
+    // All of it: an earlier attempt may have extended the device and then run out of space.
+    device.allocate(0, Math.max(0, target));
+    extendMetadataTo(blocks, newBytes);
   }
 
   private void extendMetadataTo(long blocks, long newBytes) throws IOException {
@@ -925,10 +943,7 @@ public final class ThinPool implements Closeable {
                 .formatted(from * Superblock.BLOCK_BYTES, newBytes));
       }
       if (blocks > from) {
-        var device = state.metadataDevice;
-        if (device.sizeBytes() < blocks * Superblock.BLOCK_BYTES) {
-          device.extend(blocks * Superblock.BLOCK_BYTES);
-        }
+
         apply(now -> now.extendMetadata(blocks));
         state.events.add(new PoolEvent.MetadataExtended(from, blocks));
       }
@@ -991,6 +1006,7 @@ public final class ThinPool implements Closeable {
   private void change(
       Collection<ThinDeviceId> quiesced, SpaceEstimate estimate, MetadataUpdate change)
       throws IOException {
+    space.extendMetadataIfLow();
     state.requireChangeable();
     commits.throttleDirtyMetadata();
     try (var _ = stripes.lockDevices(quiesced)) {

@@ -28,6 +28,9 @@ class FreeSpaceManagerTest {
               clock,
               _ -> {
                 throw new IOException("this pool does not grow by itself");
+              },
+              _ -> {
+                throw new IOException("this pool does not grow by itself");
               });
       for (int block = 0; block < 8; block++) {
         pool.runOrAbort(metadata::reserveDataBlock);

@@ -5,4 +5,6 @@ package io.lumeo.nbd;
 /// @param requests all completed requests, successful or not
 /// @param errors the failed requests
 /// @param bytes the total length of the successful requests
-public record NbdCommandStatistics(long requests, long errors, long bytes) {}
+/// @param deviceNanos the total time that requests waited for the device; a read from the page
+///   cache does not wait
+public record NbdCommandStatistics(long requests, long errors, long bytes, long deviceNanos) {}

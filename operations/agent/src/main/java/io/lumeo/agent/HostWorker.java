@@ -340,8 +340,8 @@ final class HostWorker {
       return Stream.of();
     }
     return Stream.concat(
-        filling(pool.uuid(), AutoExtendTargetKind.POOL_DATA, pool.data()),
-        filling(pool.uuid(), AutoExtendTargetKind.POOL_METADATA, pool.metadata()));
+        filling(pool.uuid(), AutoExtendTargetKind.POOL_DATA, pool.dataCapacity()),
+        filling(pool.uuid(), AutoExtendTargetKind.POOL_METADATA, pool.metadataCapacity()));
   }
 
   private Stream<Duration> filling(AutoExtendCandidate item) {

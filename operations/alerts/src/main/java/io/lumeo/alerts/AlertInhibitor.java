@@ -17,6 +17,7 @@ record AlertInhibitor(Map<String, AlertRule> rules) {
       List.of(
           List.of(
               "PoolOutOfSpace",
+              "PoolDiskFull",
               "PoolFillingFast",
               "PoolDataFull",
               "PoolFullSoon",

@@ -104,7 +104,8 @@ public final class BuiltInAlertRules {
       case POOL_METADATA_FULL ->
           share(
                   new Ratio(
-                      Metric.THIN_POOL_METADATA_USED_BYTES, Metric.THIN_POOL_METADATA_SIZE_BYTES))
+                      Metric.THIN_POOL_METADATA_USED_BYTES,
+                      Metric.THIN_POOL_METADATA_CAPACITY_BYTES))
               .above(warning(0.70), critical(0.85), critical(0.90))
               .remedies(
                   DOCTOR,
@@ -112,11 +113,17 @@ public final class BuiltInAlertRules {
                       "Delete unneeded snapshots: each uses more metadata as it diverges"
                           + " from its origin."));
       case POOL_DATA_FULL ->
-          share(new Ratio(Metric.THIN_POOL_DATA_USED_BYTES, Metric.THIN_POOL_DATA_SIZE_BYTES))
+          share(new Ratio(Metric.THIN_POOL_DATA_USED_BYTES, Metric.THIN_POOL_DATA_CAPACITY_BYTES))
               .above(warning(0.80), warning(0.85), critical(0.90))
               .remedies(
                   manual("Extend the pool, trim its file systems, or delete unneeded snapshots."),
                   DOCTOR);
+      // Other files can fill the disk while the pool is almost empty.
+      case POOL_DISK_FULL ->
+          share(new Gauge(Metric.THIN_POOL_DISK_USED_RATIO))
+              .above(warning(0.90), critical(0.95))
+              .remedies(
+                  manual("Free or add space on the disk that holds the pool's files."), DOCTOR);
       case SNAPSHOT_FULL ->
           share(new Gauge(Metric.SNAPSHOT_COW_USED_RATIO))
               .above(warning(0.70), warning(0.80), critical(0.90))

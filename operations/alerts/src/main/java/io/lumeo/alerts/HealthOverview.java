@@ -122,14 +122,18 @@ public final class HealthOverview {
         .filter(worst -> worst.status().compareTo(of(inventory.system())) > 0);
   }
 
-  /// The status of a pool's data and metadata usage.
+  /// The status of a pool's data and metadata usage, and of the disks under it.
   public DisplayedHealthStatus usage(Pool pool) {
     if (!pool.isThin()) {
       return DisplayedHealthStatus.OK;
     }
-    var metadata = pool.metadata();
+    var metadata = pool.metadataCapacity();
     return poolData()
-        .status(pool.data().ratio())
+        .status(pool.dataCapacity().ratio())
+        .or(
+            pool.fullestDisk()
+                .map(disk -> thresholds(ProblemCode.POOL_DISK_FULL).status(disk.ratio()))
+                .orElse(DisplayedHealthStatus.OK))
         .or(metadata == null ? DisplayedHealthStatus.OK : poolMetadata().status(metadata.ratio()));
   }
 

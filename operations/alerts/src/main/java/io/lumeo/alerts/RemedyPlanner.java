@@ -85,6 +85,7 @@ final class RemedyPlanner {
               ? advisor.extendMetadata(pool)
               : advisor.freeSpace(pool);
       case POOL_METADATA_FULL, POOL_METADATA_FILLS_FIRST -> advisor.extendMetadata(pool);
+      case POOL_DISK_FULL -> advisor.freeDisk(pool);
       case POOL_OUT_OF_SPACE -> advisor.extendFullResource(pool);
       case POOL_READ_ONLY -> both(advisor.extendFullResource(pool), advisor.log(pool));
       case POOL_NEEDS_CHECK -> both(advisor.check(pool), advisor.log(pool));

@@ -1,5 +1,7 @@
 package io.lumeo.forecasts;
 
+import io.lumeo.common.text.UnitFormat;
+import io.lumeo.storage.VolumeIoCounters;
 import java.util.List;
 import java.util.regex.Pattern;
 
@@ -32,6 +34,21 @@ public record DiskCounters(
   /// @param device its number as `major:minor`
   /// @param name the kernel's: `dm-3`, `nvme0n1`
   public record DeviceEntry(String device, String name, DiskCounters counters) {}
+
+  /// Converts the counters of a server. It does not measure busy time, so that is an upper bound.
+  public static DiskCounters of(VolumeIoCounters io) {
+    long millis = io.readMillis() + io.writeMillis();
+    return new DiskCounters(
+        io.reads(),
+        io.readBytes() / UnitFormat.SECTOR_BYTES,
+        io.readMillis(),
+        io.writes(),
+        io.writtenBytes() / UnitFormat.SECTOR_BYTES,
+        io.writeMillis(),
+        0,
+        millis,
+        millis);
+  }
 
   /// Reads one line of `/proc/diskstats`.
   ///

@@ -28,7 +28,8 @@ public record OverProvisioningRatio(
 
   /// Sums the virtual sizes in `pool`.
   ///
-  /// @param reachableBytes what its data can be extended to, at least its size
+  /// @param reachableBytes what its data can be extended to; less than its size if the disk under
+  ///   it is too small
   public static OverProvisioningRatio of(Inventory inventory, Pool pool, long reachableBytes) {
     var provisioned = 0L;
     var withSnapshots = 0L;
@@ -86,7 +87,7 @@ public record OverProvisioningRatio(
               HumanFormat.bytes(reachableBytes),
               limit));
     }
-    var minFree = Math.max(minFreeRatio * sizeBytes, dayGrowthBytes);
+    var minFree = Math.max(minFreeRatio * Math.min(sizeBytes, reachableBytes), dayGrowthBytes);
     if (freeBytes < minFree) {
       return new Admission(
           false,

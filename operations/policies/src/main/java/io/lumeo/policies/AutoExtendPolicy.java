@@ -95,22 +95,24 @@ public final class AutoExtendPolicy {
         .formatted(inputs.name(), fill());
   }
 
-  /// The self-extension settings that a pool needs to follow the rule, or null. A system with its
-  /// own maximum stores them as sizes, so the percentages drift as the pool grows.
+  /// The self-extension settings that a pool needs to follow the rule, or null. A pool keeps its
+  /// own maximum unless the rule has one.
   private Pool.@Nullable AutoExtendRule settingsToApply(Pool.@Nullable AutoExtendRule autoExtend) {
     var step =
         switch (rule.step()) {
           case SizeOrPercent.Percent(var percent) -> percent;
           case SizeOrPercent.Bytes _ -> DELEGATED_STEP_PERCENT;
         };
+    var ownMaximum = autoExtend == null ? null : autoExtend.maximumBytes();
+    var maximum = rule.maximumBytes() == null ? ownMaximum : rule.maximumBytes();
     if (autoExtend != null
         && autoExtend.monitored()
-        && (autoExtend.maximumBytes() != null
-            || (autoExtend.thresholdPercent() == rule.thresholdPercent()
-                && autoExtend.stepPercent() == step))) {
+        && autoExtend.thresholdPercent() == rule.thresholdPercent()
+        && autoExtend.stepPercent() == step
+        && (ownMaximum == null || ownMaximum.equals(maximum))) {
       return null;
     }
-    return new Pool.AutoExtendRule(rule.thresholdPercent(), step, true, rule.maximumBytes());
+    return new Pool.AutoExtendRule(rule.thresholdPercent(), step, true, maximum);
   }
 
   private List<String> exceededLimits(Pool.AutoExtendRule autoExtend) {

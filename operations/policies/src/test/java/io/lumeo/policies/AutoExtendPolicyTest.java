@@ -300,9 +300,10 @@ class AutoExtendPolicyTest {
             new Pool.AutoExtendRule(80, 20, false, null))) {
       assertThat(delegation(delegated().extendsItself(other)).settingsToApply()).isEqualTo(told);
     }
-    // As shares of what it has become: it was told a size, and keeps to it.
+    // A pool keeps its own maximum.
     var own = new Pool.AutoExtendRule(84, 16, true, 200 * GIB);
-    assertThat(delegation(delegated().extendsItself(own)).settingsToApply()).isNull();
+    assertThat(delegation(delegated().extendsItself(own)).settingsToApply())
+        .isEqualTo(new Pool.AutoExtendRule(80, 20, true, 200 * GIB));
     assertThat(delegation(delegated().target(AutoExtendTargetKind.POOL_METADATA)).settingsToApply())
         .as("what is told of the data holds for the metadata")
         .isNull();

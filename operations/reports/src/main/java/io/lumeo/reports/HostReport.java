@@ -88,9 +88,9 @@ public record HostReport(
     return new PoolReport(
         inventory.nameOf(pool),
         pool.traits().term(),
-        pool.data(),
+        pool.dataCapacity(),
         pool.isThin() ? statuses.poolData() : UsageThresholds.NONE,
-        pool.metadata(),
+        pool.metadataCapacity(),
         pool.isThin() ? statuses.poolMetadata() : UsageThresholds.NONE,
         pool.health(),
         statuses.of(inventory.system(), pool),

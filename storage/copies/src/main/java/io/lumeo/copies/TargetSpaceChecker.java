@@ -6,11 +6,9 @@ import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.OutOfSpace;
-import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.content.VolumeRange;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 
 /// Checks free space in the target pool before writing, since a full pool stops every volume in it
 /// and other clients write there too.
@@ -24,8 +22,8 @@ public record TargetSpaceChecker(StorageSystem system, Pool pool) {
   ///
   /// @throws OutOfSpace if the extents do not fit
   public void check(List<VolumeRange> extents) throws StorageSystemException {
-    if (requiredBytes(extents) > pool.data().freeBytes()) {
-      check(extents, system.inventory().pool(pool.uuid()).orElse(pool).data());
+    if (requiredBytes(extents) > pool.dataCapacity().freeBytes()) {
+      check(extents, system.inventory().pool(pool.uuid()).orElse(pool).dataCapacity());
     }
   }
 
@@ -36,10 +34,9 @@ public record TargetSpaceChecker(StorageSystem system, Pool pool) {
     var now =
         system.usage().stream()
             .filter(sample -> sample.uuid().equals(pool.uuid()))
-            .map(UsageSample::data)
-            .filter(Objects::nonNull)
+            .map(sample -> sample.applyTo(pool))
             .findFirst();
-    check(extents, now.orElse(pool.data()));
+    check(extents, now.orElse(pool).dataCapacity());
   }
 
   /// Assumes default volume options, with which copies are created.

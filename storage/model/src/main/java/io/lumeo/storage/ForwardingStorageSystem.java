@@ -93,6 +93,11 @@ public abstract class ForwardingStorageSystem implements StorageSystem {
   }
 
   @Override
+  public Map<String, VolumeIoCounters> ioCounters() throws StorageSystemException {
+    return forward(target -> target.ioCounters());
+  }
+
+  @Override
   public List<ReclaimableSnapshotSpace> snapshotSpace(String pool) throws StorageSystemException {
     return forward(target -> target.snapshotSpace(pool));
   }

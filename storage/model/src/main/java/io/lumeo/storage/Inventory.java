@@ -9,7 +9,6 @@ import java.time.format.DateTimeFormatter;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -62,14 +61,7 @@ public record Inventory(
   }
 
   private static Pool withUsage(Pool pool, @Nullable UsageSample sample) {
-    if (sample == null) {
-      return pool;
-    }
-    var data = Objects.requireNonNullElse(sample.data(), pool.data());
-    var polled = JsonRecordMapper.with(pool, Map.of("data", data, "health", sample.health()));
-    return sample.metadata() == null
-        ? polled
-        : JsonRecordMapper.with(polled, "metadata", sample.metadata());
+    return sample == null ? pool : sample.applyTo(pool);
   }
 
   private static Volume withUsage(Volume volume, @Nullable UsageSample sample) {
@@ -201,6 +193,26 @@ public record Inventory(
       }
     }
     return new SpaceUsage(used + ownFree + sharedFree, used);
+  }
+
+  /// The usable size of several systems. Pools on one disk count its free space once.
+  public static long totalSizeBytes(List<Inventory> systems) {
+    long total = 0;
+    var unclaimedByDisk = new HashMap<String, Long>();
+    for (var system : systems) {
+      total += system.totalSpace().sizeBytes();
+      for (var pool : system.rootPools()) {
+        var file = pool.dataFile();
+        if (file != null) {
+          long unclaimed = unclaimedByDisk.getOrDefault(file.disk(), file.diskFreeBytes());
+          long spare = file.diskLimitBytes(pool.data()) - pool.dataCapacity().sizeBytes();
+          long claimed = file.diskFreeBytes() - spare;
+          total -= Math.max(0, claimed - unclaimed);
+          unclaimedByDisk.put(file.disk(), Math.max(0, unclaimed - claimed));
+        }
+      }
+    }
+    return total;
   }
 
   /// The snapshots whose recorded origin is this volume.

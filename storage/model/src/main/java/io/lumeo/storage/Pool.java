@@ -1,6 +1,9 @@
 package io.lumeo.storage;
 
 import io.lumeo.storage.health.HealthStatus;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +23,8 @@ import org.jspecify.annotations.Nullable;
 /// @param options how a thin pool treats discards and writes; null for a volume group
 /// @param usable the space in bytes of client data if `data` includes replicas and reserves;
 ///   otherwise null
+/// @param dataFile the file that stores its data, or null if that is not a file
+/// @param metadataFile the same for its metadata
 public record Pool(
     String uuid,
     String name,
@@ -35,7 +40,46 @@ public record Pool(
     Set<StorageCapability> capabilities,
     RaidLayout layout,
     @Nullable Options options,
-    @Nullable SpaceUsage usable) {
+    @Nullable SpaceUsage usable,
+    @Nullable BackingFile dataFile,
+    @Nullable BackingFile metadataFile) {
+
+  /// A pool that is not stored in files.
+  public Pool(
+      String uuid,
+      String name,
+      PoolTraits traits,
+      @Nullable String parent,
+      SpaceUsage data,
+      @Nullable SpaceUsage metadata,
+      long unitBytes,
+      long sequence,
+      @Nullable AutoExtendRule autoExtend,
+      SortedSet<String> tags,
+      HealthStatus health,
+      Set<StorageCapability> capabilities,
+      RaidLayout layout,
+      @Nullable Options options,
+      @Nullable SpaceUsage usable) {
+    this(
+        uuid,
+        name,
+        traits,
+        parent,
+        data,
+        metadata,
+        unitBytes,
+        sequence,
+        autoExtend,
+        tags,
+        health,
+        capabilities,
+        layout,
+        options,
+        usable,
+        null,
+        null);
+  }
 
   /// A linear pool without options.
   public Pool(
@@ -101,10 +145,51 @@ public record Pool(
     }
   }
 
-  /// The space in bytes of client data.
-  public SpaceUsage usableSpace() {
-    return usable == null ? data : usable;
+  /// The data space that the pool really has: less than [#data] if the disk under a sparse file
+  /// lacks the space, and more if the pool extends that file by itself. Everything that shows free
+  /// space or decides by it uses this.
+  public SpaceUsage dataCapacity() {
+    return dataFile == null ? data : dataFile.capacity(data);
   }
+
+  /// Like [#dataCapacity], for the metadata; null if the pool has none.
+  public @Nullable SpaceUsage metadataCapacity() {
+    return metadata == null || metadataFile == null ? metadata : metadataFile.capacity(metadata);
+  }
+
+  /// [#dataCapacity] in bytes of client data.
+  public SpaceUsage usableSpace() {
+    return usable == null ? dataCapacity() : usable;
+  }
+
+  /// [#usableSpace] for display beside [#data]; null if it would only repeat it.
+  public @Nullable SpaceUsage usableSpaceIfDifferent() {
+    return usable == null && dataCapacity().equals(data) ? null : usableSpace();
+  }
+
+  /// The part of the current data size that can still be written.
+  public long dataFreeBytes() {
+    return Math.min(data.freeBytes(), dataCapacity().freeBytes());
+  }
+
+  /// The data file, if its disk will be full before the pool is. An extension then adds no space.
+  public Optional<BackingFile> diskLimitedFile() {
+    return Optional.ofNullable(dataFile).filter(file -> file.isLimitedByDisk(data));
+  }
+
+  /// The fullest disk on which the pool needs more space. That of the metadata always counts,
+  /// because the volumes' names are stored beside it.
+  public Optional<DiskUsage> fullestDisk() {
+    var disks = new ArrayList<DiskUsage>();
+    diskLimitedFile().ifPresent(file -> disks.add(new DiskUsage(file, file.diskUsedRatio(data))));
+    if (metadataFile != null && metadata != null) {
+      disks.add(new DiskUsage(metadataFile, metadataFile.diskUsedRatio(metadata)));
+    }
+    return disks.stream().max(Comparator.comparingDouble(DiskUsage::ratio));
+  }
+
+  /// How full the disk under one of a pool's files is, 0 to 1.
+  public record DiskUsage(BackingFile file, double ratio) {}
 
   /// Whether its volumes take space when they are written, not when they are created.
   public boolean isThin() {

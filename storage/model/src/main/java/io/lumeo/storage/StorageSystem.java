@@ -95,6 +95,14 @@ public interface StorageSystem {
   /// @throws StorageSystemException if the system cannot be queried
   List<UsageSample> usage() throws StorageSystemException;
 
+  /// The I/O counters of the volumes that have had clients, by stored name. Empty if the system
+  /// does not count I/O itself.
+  ///
+  /// @throws StorageSystemException if the system cannot be queried
+  default Map<String, VolumeIoCounters> ioCounters() throws StorageSystemException {
+    return Map.of();
+  }
+
   /// Measures the space that each snapshot of a pool holds exclusively. Read-only; scans all of the
   /// pool's mappings, which takes seconds to a few minutes.
   ///

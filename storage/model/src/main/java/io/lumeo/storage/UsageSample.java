@@ -9,5 +9,51 @@ import org.jspecify.annotations.Nullable;
 /// @param data a pool's data blocks, a thin volume's mapped bytes or a classic snapshot's store;
 ///   null if not reported
 /// @param metadata a pool's metadata usage; null if there is no metadata
+/// @param dataFile as [Pool#dataFile]
+/// @param metadataFile as [Pool#metadataFile]
 public record UsageSample(
-    String uuid, @Nullable SpaceUsage data, @Nullable SpaceUsage metadata, HealthStatus health) {}
+    String uuid,
+    @Nullable SpaceUsage data,
+    @Nullable SpaceUsage metadata,
+    HealthStatus health,
+    @Nullable BackingFile dataFile,
+    @Nullable BackingFile metadataFile) {
+  /// A sample of something that is not stored in files.
+  public UsageSample(
+      String uuid, @Nullable SpaceUsage data, @Nullable SpaceUsage metadata, HealthStatus health) {
+    this(uuid, data, metadata, health, null, null);
+  }
+
+  /// The usage of a pool.
+  public static UsageSample of(Pool pool) {
+    return new UsageSample(
+        pool.uuid(),
+        pool.data(),
+        pool.metadata(),
+        pool.health(),
+        pool.dataFile(),
+        pool.metadataFile());
+  }
+
+  /// A copy of the pool with the values that this sample reports.
+  public Pool applyTo(Pool pool) {
+    return new Pool(
+        pool.uuid(),
+        pool.name(),
+        pool.traits(),
+        pool.parent(),
+        data == null ? pool.data() : data,
+        metadata == null ? pool.metadata() : metadata,
+        pool.unitBytes(),
+        pool.sequence(),
+        pool.autoExtend(),
+        pool.tags(),
+        health,
+        pool.capabilities(),
+        pool.layout(),
+        pool.options(),
+        pool.usable(),
+        dataFile,
+        metadataFile);
+  }
+}

@@ -1,6 +1,7 @@
 package io.lumeo.cli.pools;
 
 import io.lumeo.pools.PoolAction;
+import io.lumeo.pools.PoolAction.AutoExtend;
 import io.lumeo.pools.PoolAction.Clone;
 import io.lumeo.pools.PoolAction.Configure;
 import io.lumeo.pools.PoolAction.CreateVolume;
@@ -74,6 +75,13 @@ public final class CliPoolCommandFormatter implements PoolCommandFormatter {
       case ExtendMetadata a ->
           List.of("pool", "extend", "--meta-size", Long.toString(a.sizeBytes()));
       case Configure a -> optionArguments(a.options());
+      case AutoExtend a -> {
+        var arguments = new ArrayList<>(List.of("pool", "set"));
+        option(arguments, "--auto-extend-at", a.thresholdPercent());
+        option(arguments, "--auto-extend-by", a.stepPercent());
+        option(arguments, "--auto-extend-max", a.maximumBytes());
+        yield arguments;
+      }
       case Message a -> List.of("pool", "message", a.text());
     };
   }

@@ -111,7 +111,7 @@ final class HostInventoryCommands {
         Column.text("POOL", inventory::nameOf),
         Column.text("KIND", pool -> pool.traits().label()),
         Column.number("SIZE", pool -> ByteSize.format(pool.data().sizeBytes())),
-        Column.number("FREE", pool -> ByteSize.format(pool.data().freeBytes())),
+        Column.number("FREE", pool -> ByteSize.format(pool.dataFreeBytes())),
         Column.number("DATA%", pool -> percent(pool.data())),
         Column.number("META%", pool -> percent(pool.metadata())),
         Column.text("GROWS AT", pool -> selfExtension(pool)),

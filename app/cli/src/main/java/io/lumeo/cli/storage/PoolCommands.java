@@ -177,7 +177,7 @@ final class PoolCommands {
             : pools.autoExtend(pool, settings.change(), threshold, step));
   }
 
-  /// The table's columns. Usable space comes before the sizes if any of those are raw.
+  /// The table's columns. Usable space comes before the sizes if it differs from them.
   private static List<Column<PoolRow>> columns(List<PoolRow> rows) {
     var columns = new ArrayList<>(COLUMNS);
     if (rows.stream().anyMatch(row -> row.usableFreeBytes() != null)) {

@@ -175,11 +175,11 @@ record ForecastEndpoints(
 
   /// Space that a thin pool takes from its volume group counts as used only where it contains data.
   private static CapacitySummary capacity(List<Inventory> inventories) {
-    long size = 0;
+    long size = Inventory.totalSizeBytes(inventories);
     long allocated = 0;
     long used = 0;
     for (var inventory : inventories) {
-      size += inventory.totalSpace().sizeBytes();
+
       for (var pool : inventory.rootPools()) {
         allocated += pool.usableSpace().usedBytes();
         used += pool.usableSpace().usedBytes() - emptyBytes(inventory, pool);

@@ -20,7 +20,11 @@ import org.jspecify.annotations.Nullable;
 /// @param kind the system's term: `volume-group`, `thin-pool`, `lumeo-pool`
 /// @param thin whether space is allocated on write, which allows over-provisioning
 /// @param pool the parent volume group's name, or null
-/// @param usable in bytes of client data; null unless the other sizes include replicas and reserves
+/// @param usable in bytes of client data; null unless the other sizes include replicas and
+///   reserves, or the disk under the pool or auto-extend changes its capacity
+/// @param capacityBytes the size to which `thresholds` apply: `sizeBytes`, corrected for the disk
+///   under the pool and for auto-extend
+/// @param metadataCapacityBytes the same for the metadata
 /// @param metadataSizeBytes null if there is no metadata
 /// @param unitBytes the allocation unit
 /// @param virtualBytes the total size of its volumes and snapshots
@@ -40,6 +44,8 @@ public record StoragePoolView(
     @Nullable SpaceUsage usable,
     long sizeBytes,
     long usedBytes,
+    long capacityBytes,
+    @Nullable Long metadataCapacityBytes,
     @Nullable Long metadataSizeBytes,
     @Nullable Long metadataUsedBytes,
     long unitBytes,
@@ -63,6 +69,7 @@ public record StoragePoolView(
   static StoragePoolView of(
       Inventory inventory, Pool pool, HealthOverview statuses, RemedyCommandTarget commands) {
     var metadata = pool.metadata();
+    var metadataCapacity = pool.metadataCapacity();
     var volumes = inventory.volumesStoredIn(pool);
     return new StoragePoolView(
         pool.name(),
@@ -73,9 +80,11 @@ public record StoragePoolView(
         pool.parent() == null
             ? null
             : inventory.pool(pool.parent()).map(Pool::name).orElse(pool.parent()),
-        pool.usable(),
+        pool.usableSpaceIfDifferent(),
         pool.data().sizeBytes(),
         pool.data().usedBytes(),
+        pool.dataCapacity().sizeBytes(),
+        metadataCapacity == null ? null : Long.valueOf(metadataCapacity.sizeBytes()),
         metadata == null ? null : Long.valueOf(metadata.sizeBytes()),
         metadata == null ? null : Long.valueOf(metadata.usedBytes()),
         pool.unitBytes(),

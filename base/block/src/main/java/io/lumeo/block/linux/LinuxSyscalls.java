@@ -52,6 +52,14 @@ public final class LinuxSyscalls {
   private static final int RWF_DSYNC = 2;
   private static final int RWF_NOWAIT = 8;
 
+  /// Called by number, because glibc exports `fstat` only since version 2.33.
+  private static final int SYS_FSTAT = "aarch64".equals(System.getProperty("os.arch")) ? 80 : 5;
+
+  // `struct stat` is smaller on aarch64, but has `st_blocks` at the same offset.
+  private static final int STAT_BYTES = 144;
+  private static final int STAT_BLOCKS_OFFSET = 64;
+  private static final int STAT_BLOCK_BYTES = 512;
+
   private static final StructLayout IOVEC =
       MemoryLayout.structLayout(ADDRESS.withName("base"), JAVA_LONG.withName("length"));
 
@@ -83,6 +91,7 @@ public final class LinuxSyscalls {
   private static final MemorySegment FTRUNCATE = find("ftruncate");
   private static final MemorySegment FALLOCATE = find("fallocate");
   private static final MemorySegment LSEEK = find("lseek");
+  private static final MemorySegment SYSCALL = find("syscall");
   private static final MemorySegment FLOCK = find("flock");
   private static final MemorySegment PREAD = find("pread");
   private static final MemorySegment PWRITE = find("pwrite");
@@ -162,6 +171,15 @@ public final class LinuxSyscalls {
       return orErrno(count, state);
     } catch (Throwable failure) {
       throw propagate(failure);
+    }
+  }
+
+  /// Returns the disk space that a file occupies: `st_blocks` in bytes.
+  public static long allocatedBytes(int descriptor) {
+    try (var arena = Arena.ofConfined()) {
+      var stat = arena.allocate(STAT_BYTES, Long.BYTES);
+      int result = call(SYSCALL, SYS_FSTAT, descriptor, stat.address(), 0);
+      return result < 0 ? result : stat.get(JAVA_LONG, STAT_BLOCKS_OFFSET) * STAT_BLOCK_BYTES;
     }
   }
 

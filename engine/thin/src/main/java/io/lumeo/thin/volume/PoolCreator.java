@@ -112,7 +112,10 @@ public final class PoolCreator {
     }
     long dataBytes = Math.max(dataDeviceBytes, format.dataBytes());
     var extension = format.options().autoExtension();
-    long largest = extension == null ? dataBytes : Math.max(dataBytes, extension.maximumBytes());
+    long largest =
+        extension == null || extension.limitBytes() == null
+            ? dataBytes
+            : Math.max(dataBytes, extension.maximumBytes());
     long estimate = largest / format.dataBlockBytes() * METADATA_BYTES_PER_DATA_BLOCK;
     long rounded = Math.ceilDiv(estimate, Superblock.BLOCK_BYTES) * Superblock.BLOCK_BYTES;
     return Math.clamp(rounded, MIN_METADATA_BYTES, PoolMetadata.maxBytes());

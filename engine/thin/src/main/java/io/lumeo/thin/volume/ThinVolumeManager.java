@@ -4,7 +4,6 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
-import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.thin.PoolClock;
 import io.lumeo.thin.PoolEvent;
 import io.lumeo.thin.PoolMode;
@@ -337,6 +336,20 @@ public final class ThinVolumeManager implements Closeable {
     return pool.status();
   }
 
+  /// Measures the file system under the data file; empty for a block device.
+  ///
+  /// @throws IOException if the file cannot be examined
+  public Optional<BlockDevice.HostSpace> dataHostSpace() throws IOException {
+    return dataFile.hostSpace();
+  }
+
+  /// Measures the file system under the metadata file; empty for a block device.
+  ///
+  /// @throws IOException if the file cannot be examined
+  public Optional<BlockDevice.HostSpace> metadataHostSpace() throws IOException {
+    return metadataFile.hostSpace();
+  }
+
   /// Returns the used bytes in each of at most `parts` equal regions of the data device.
   ///
   /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
@@ -417,29 +430,16 @@ public final class ThinVolumeManager implements Closeable {
   public void extendMetadata(long newBytes) throws IOException {
     try (var _ = registry.lock()) {
       registry.requireWritable();
-      long before = metadataFile.sizeBytes();
-      long target = Math.min(newBytes, PoolMetadata.maxBytes());
-      if (target > before) {
-        metadataFile.extend(target);
-        metadataFile.writeZeroes(before, target - before, WriteZeroesMode.KEEP_ALLOCATED);
-      }
-      // Allocate the entire file: an earlier attempt may have extended it and then run out of
-      // space.
-      allocate(metadataFile);
+
       pool.extendMetadata(newBytes);
     }
   }
 
-  /// Preallocates the metadata, so that a full host disk cannot fail a commit.
-  private static void allocate(BlockDevice metadata) throws IOException {
-    metadata.allocate(0, Math.min(metadata.sizeBytes(), PoolMetadata.maxBytes()));
-  }
-
-  /// Like [#allocate], for sparse metadata created by another program. A pool on a full disk must
-  /// still open, so that volumes can be deleted.
+  /// Preallocates sparse metadata created by another program, so that a full host disk cannot fail
+  /// a commit. A pool on a full disk must still open, so that volumes can be deleted.
   private static void tryAllocate(BlockDevice metadata) throws IOException {
     try {
-      allocate(metadata);
+      metadata.allocate(0, Math.min(metadata.sizeBytes(), PoolMetadata.maxBytes()));
     } catch (StorageException.OutOfSpace e) {
       LOG.log(
           System.Logger.Level.WARNING,

@@ -817,14 +817,20 @@ public final class VolumeCatalog implements Closeable {
     fields.put("metadata-cache", Long.toString(options.metadataCacheBytes()));
     var extension = options.autoExtension();
     if (extension != null) {
-      fields.put("extend-step", Long.toString(extension.stepBytes()));
+      switch (extension.step()) {
+        case AutoExtendConfig.Fixed(long bytes) -> fields.put("extend-step", Long.toString(bytes));
+        case AutoExtendConfig.Proportional(int threshold, int step) -> {
+          fields.put("extend-at-percent", Integer.toString(threshold));
+          fields.put("extend-by-percent", Integer.toString(step));
+        }
+      }
       fields.put("extend-maximum", Long.toString(extension.maximumBytes()));
     }
     return "options" + join(fields);
   }
 
   private static PoolOptions options(Map<String, String> fields) {
-    var step = fields.get("extend-step");
+    var step = extensionStep(fields);
     return new PoolOptions(
         Long.parseLong(required(fields, "low-water-blocks")),
         Boolean.parseBoolean(required(fields, "zero")),
@@ -834,10 +840,19 @@ public final class VolumeCatalog implements Closeable {
         Duration.parse(required(fields, "no-space-timeout")),
         step == null
             ? null
-            : new AutoExtendConfig(
-                Long.parseLong(step), Long.parseLong(required(fields, "extend-maximum"))),
+            : new AutoExtendConfig(step, Long.parseLong(required(fields, "extend-maximum"))),
         Long.parseLong(required(fields, "metadata-cache")),
         Duration.parse(required(fields, "commit-period")));
+  }
+
+  private static AutoExtendConfig.@Nullable Step extensionStep(Map<String, String> fields) {
+    var threshold = fields.get("extend-at-percent");
+    if (threshold != null) {
+      return new AutoExtendConfig.Proportional(
+          Integer.parseInt(threshold), Integer.parseInt(required(fields, "extend-by-percent")));
+    }
+    var bytes = fields.get("extend-step");
+    return bytes == null ? null : new AutoExtendConfig.Fixed(Long.parseLong(bytes));
   }
 
   private static void putIfPresent(Map<String, String> fields, String key, @Nullable Object value) {

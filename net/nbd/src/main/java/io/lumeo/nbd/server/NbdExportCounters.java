@@ -13,6 +13,7 @@ final class NbdExportCounters {
   private final LongAdder[] requests = adders();
   private final LongAdder[] errors = adders();
   private final LongAdder[] bytes = adders();
+  private final LongAdder[] deviceNanos = adders();
   private final LongAdder opened = new LongAdder();
   private final LongAdder closed = new LongAdder();
   private final FailureLogThrottle logThrottle = new FailureLogThrottle();
@@ -34,6 +35,11 @@ final class NbdExportCounters {
     bytes[command.type()].add(lengthBytes);
   }
 
+  /// Records a device operation that began at `startNanos` and has just ended.
+  void recordDeviceTime(NbdCommand command, long startNanos) {
+    deviceNanos[command.type()].add(Math.max(0, System.nanoTime() - startNanos));
+  }
+
   void recordFailure(NbdCommand command) {
     requests[command.type()].increment();
     errors[command.type()].increment();
@@ -45,7 +51,9 @@ final class NbdExportCounters {
       if (command != NbdCommand.DISCONNECT) {
         int i = command.type();
         commands.put(
-            command, new NbdCommandStatistics(requests[i].sum(), errors[i].sum(), bytes[i].sum()));
+            command,
+            new NbdCommandStatistics(
+                requests[i].sum(), errors[i].sum(), bytes[i].sum(), deviceNanos[i].sum()));
       }
     }
     long closedBefore = closed.sum();

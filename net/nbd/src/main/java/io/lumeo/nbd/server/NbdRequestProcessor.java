@@ -683,6 +683,7 @@ final class NbdRequestProcessor {
     } catch (IOException | RuntimeException | Error e) {
       failure = e;
     }
+    counters.recordDeviceTime(command, since);
     boolean stillReader = endSlow(since);
     try {
       if (failure == null) {
@@ -767,12 +768,15 @@ final class NbdRequestProcessor {
 
   private void perform(
       NbdCommand command, long cookie, long lengthBytes, DeviceOperation operation) {
+    long start = System.nanoTime();
     ReplyPayload payload;
     try {
       payload = operation.run();
     } catch (IOException | RuntimeException | Error e) {
       fail(command, cookie, e);
       return;
+    } finally {
+      counters.recordDeviceTime(command, start);
     }
     reply(command, cookie, lengthBytes, payload);
   }

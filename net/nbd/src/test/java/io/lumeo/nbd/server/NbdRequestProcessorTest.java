@@ -465,9 +465,17 @@ class NbdRequestProcessorTest {
       var disk = requireNonNull(server.server.statistics().exports().get("disk"));
       assertThat(disk.connections()).isEqualTo(1);
       assertThat(disk.commands().get(NbdCommand.WRITE))
-          .isEqualTo(new NbdCommandStatistics(2, 1, 1000));
+          .extracting(
+              NbdCommandStatistics::requests,
+              NbdCommandStatistics::errors,
+              NbdCommandStatistics::bytes)
+          .containsExactly(2L, 1L, 1000L);
       assertThat(disk.commands().get(NbdCommand.READ))
-          .isEqualTo(new NbdCommandStatistics(1, 0, 512));
+          .extracting(
+              NbdCommandStatistics::requests,
+              NbdCommandStatistics::errors,
+              NbdCommandStatistics::bytes)
+          .containsExactly(1L, 0L, 512L);
       assertThat(disk.commands()).doesNotContainKey(NbdCommand.DISCONNECT);
       server.server.removeStatistics("disk");
       assertThat(server.server.statistics().exports()).isEmpty();

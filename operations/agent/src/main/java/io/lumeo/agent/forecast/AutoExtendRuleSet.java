@@ -45,9 +45,9 @@ public record AutoExtendRuleSet(List<GrowthSettings> growth) {
     return rule.filter(any -> any.mode() == GrowthRule.Mode.MANAGED).isPresent();
   }
 
-  /// The size a pool can reach by automatic extension; its current size without one.
+  /// The size a pool can reach by automatic extension; its current capacity without one.
   public long reachableBytes(Inventory inventory, Pool pool) {
-    var size = pool.data().sizeBytes();
+    var size = pool.dataCapacity().sizeBytes();
     if (!isExtended(inventory, pool)) {
       return size;
     }
@@ -58,9 +58,14 @@ public record AutoExtendRuleSet(List<GrowthSettings> growth) {
         managed
             ? rule.flatMap(GrowthSettings::maximumBytes).orElse(null)
             : itself == null ? null : itself.maximumBytes();
+    var file = pool.dataFile();
+    if (file != null) {
+      return Math.max(
+          size, Math.min(file.diskLimitBytes(pool.data()), cap == null ? Long.MAX_VALUE : cap));
+    }
     var group = inventory.rootPool(pool);
     if (group.uuid().equals(pool.uuid())) {
-      // The space under its files is unknown, so only a cap gives a limit.
+      // The space under it is unknown, so only a cap gives a limit.
       return cap == null ? size : Math.max(size, cap);
     }
     var groupBytes = group.data().sizeBytes();

@@ -18,8 +18,8 @@ public record CapacityUsage(SeriesKey series, CapacityKind resource, SpaceUsage 
   public static List<CapacityUsage> of(Inventory inventory) {
     var all = new ArrayList<CapacityUsage>();
     for (var pool : inventory.pools()) {
-      add(all, inventory, pool.uuid(), CapacityKind.DATA, pool.data());
-      add(all, inventory, pool.uuid(), CapacityKind.METADATA, pool.metadata());
+      add(all, inventory, pool.uuid(), CapacityKind.DATA, pool.dataCapacity());
+      add(all, inventory, pool.uuid(), CapacityKind.METADATA, pool.metadataCapacity());
     }
     for (var volume : inventory.volumes()) {
       if (volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT) {

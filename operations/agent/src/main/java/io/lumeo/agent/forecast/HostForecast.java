@@ -199,15 +199,18 @@ public record HostForecast(
     }
     return CapacityRequirement.until(
         day,
-        (double) group.data().sizeBytes(),
-        (double) (isPool ? group.data().sizeBytes() : group.data().usedBytes()),
+        (double) group.dataCapacity().sizeBytes(),
+        (double) (isPool ? group.dataCapacity().sizeBytes() : group.data().usedBytes()),
         items,
         HEADROOM);
   }
 
   private Optional<CapacityRequirement.Item> item(Pool pool) {
     return item(
-        pool.uuid(), SeriesMetric.DATA_USED, pool.data().sizeBytes(), pool.data().usedBytes());
+        pool.uuid(),
+        SeriesMetric.DATA_USED,
+        pool.dataCapacity().sizeBytes(),
+        pool.dataCapacity().usedBytes());
   }
 
   private Optional<CapacityRequirement.Item> item(Volume volume) {

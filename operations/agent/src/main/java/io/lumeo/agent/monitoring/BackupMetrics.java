@@ -114,10 +114,10 @@ record BackupMetrics(
                 .volume(snapshot.uuid())
                 .flatMap(volume -> inventory.pool(volume.dataPool()))
                 .stream())
-        .max(Comparator.comparingDouble(pool -> pool.data().ratio()))
+        .max(Comparator.comparingDouble(pool -> pool.dataCapacity().ratio()))
         .map(pool ->
             Metric.BACKUP_HOLDS_POOL_USED_RATIO
-                .of(labels(), pool.data().ratio())
+                .of(labels(), pool.dataCapacity().ratio())
                 .because("in pool " + inventory.nameOf(pool)))
         .orElse(Metric.BACKUP_HOLDS_POOL_USED_RATIO.of(labels(), 0));
   }

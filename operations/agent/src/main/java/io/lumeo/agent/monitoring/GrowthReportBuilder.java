@@ -41,7 +41,7 @@ public final class GrowthReportBuilder {
     }
     var ahead =
         outlook == null ? null : outlook.outlook(pool.uuid(), SeriesMetric.DATA_USED).orElse(null);
-    var size = pool.data().sizeBytes();
+    var size = pool.dataCapacity().sizeBytes();
     return Optional.of(
         new PoolUsageTrend(
             size,

@@ -11,6 +11,7 @@ import static io.lumeo.alerts.metrics.StorageMetrics.with;
 
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.forecast.AutoExtendRuleSet;
+import io.lumeo.agent.forecast.CapacityUsage;
 import io.lumeo.agent.forecast.HostForecast;
 import io.lumeo.agent.forecast.WhatIfScenarioEvaluator;
 import io.lumeo.alerts.metrics.Metric;
@@ -18,10 +19,8 @@ import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.alerts.metrics.StorageMetrics;
 import io.lumeo.configuration.settings.GrowthSettings;
 import io.lumeo.forecasts.ExhaustionForecast;
-import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.forecasts.SlowDeviceRule.IopsDrop;
 import io.lumeo.forecasts.WhatIfForecast;
-import io.lumeo.forecasts.trend.BurstFillRate;
 import io.lumeo.policies.MetadataSizeEstimator;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
@@ -83,7 +82,7 @@ final class HostMetrics {
     }
     var reading = new HostMetrics(poll, now);
     reading.growth(new AutoExtendRuleSet(growth));
-    reading.bursts(host.burns());
+    reading.bursts(host, CapacityUsage.of(poll.inventory().withUsage(poll.usage())));
     outlook.ifPresent(reading::forecast);
     reading.loads(host, baselines);
     reading.problems(problems);
@@ -121,11 +120,20 @@ final class HostMetrics {
 
   /// How soon each thing is full at the rate of the last minutes: a pool by its data or its
   /// metadata, whichever is first.
-  private void bursts(Map<SeriesKey, BurstFillRate> burns) {
+  private void bursts(HostStatus host, List<CapacityUsage> capacities) {
     var soonest = new HashMap<String, Double>();
-    burns.forEach((key, burn) ->
-        soonest.merge(
-            key.uuid(), burn.toFull() == null ? NEVER : seconds(burn.toFull()), Math::min));
+    for (var capacity : capacities) {
+      var key = capacity.series();
+      var burn = host.burns().get(key);
+      var toFull =
+          burn == null
+              ? null
+              : burn.sustainedToFull(
+                  host.used().getOrDefault(key, List.of()), (double) capacity.usage().sizeBytes());
+      if (toFull != null) {
+        soonest.merge(key.uuid(), seconds(toFull), Math::min);
+      }
+    }
     fillings()
         .forEach((uuid, it) ->
             addSample(uuid, it.burn(), it.labels(), soonest.getOrDefault(uuid, NEVER)));

@@ -160,7 +160,7 @@ final class HostMonitor {
   }
 
   private Map<SeriesKey, Double> rates(PollResult.Success seen) throws StorageSystemException {
-    var now = disks.read(seen.host(), seen.inventory().takenAt());
+    var now = readCounters(seen);
     var elapsed = Duration.between(countedAt, seen.at());
     var system = seen.inventory().system();
     var values = new HashMap<SeriesKey, Double>();
@@ -182,6 +182,20 @@ final class HostMonitor {
 
     loads.values().forEach(each -> each.removeIf(load -> isForgotten(load.at(), seen.at())));
     return values;
+  }
+
+  /// The kernel's counters, and those of a system that serves its volumes itself, by uuid.
+  private Map<String, DiskCounters> readCounters(PollResult.Success seen)
+      throws StorageSystemException {
+    var all = new HashMap<>(disks.read(seen.host(), seen.inventory().takenAt()));
+    var served = seen.host().system().ioCounters();
+    for (var volume : seen.inventory().volumes()) {
+      var io = served.get(volume.storedName());
+      if (io != null) {
+        all.put(volume.uuid(), DiskCounters.of(io));
+      }
+    }
+    return all;
   }
 
   private void publish(PollResult result, String problem) {

@@ -76,7 +76,7 @@ public record OverProvisioningGuard(Configuration configuration, Optional<StateD
         OverProvisioningRatio.of(inventory, pool.get(), terms.reachableBytes(inventory, pool.get()))
             .admit(
                 promise.bytes() * promise.replicas().applyAsInt(pool.get().traits()),
-                pool.get().data().freeBytes(),
+                pool.get().dataCapacity().freeBytes(),
                 dayGrowthBytes(inventory.system(), pool.get(), now),
                 limits.provisionedPercent() / 100.0,
                 limits.freePercent() / 100.0);

@@ -197,6 +197,12 @@ public record AutoExtendCandidate(
         GrowthSettings settings, Pool pool, AutoExtendTargetKind target, SpaceUsage usage) {
       var group = inventory.rootPool(pool);
       var isData = target == AutoExtendTargetKind.POOL_DATA;
+      var file = isData ? pool.dataFile() : pool.metadataFile();
+      // A pool in files extends itself as it is written, and a rule sets an absolute size, so the
+      // two cannot repeat each other's step.
+      var ownRule =
+          file != null && settings.mode() == GrowthRule.Mode.MANAGED ? null : pool.autoExtend();
+      var formatLimit = isData ? null : pool.traits().metadataLimitBytes();
       // The spare for repairs is as large as the metadata.
       var inGroup =
           isData
@@ -214,14 +220,22 @@ public record AutoExtendCandidate(
               inventory.nameOf(pool) + (isData ? " data" : " metadata"),
               usage.sizeBytes(),
               usage,
-              isData ? null : pool.traits().metadataLimitBytes(),
+              file == null
+                  ? formatLimit
+                  : Long.valueOf(
+                      Math.min(
+                          file.diskLimitBytes(usage),
+                          formatLimit == null ? Long.MAX_VALUE : formatLimit)),
               group.uuid().equals(pool.uuid()) ? unlimited(pool) : inGroup,
               null,
               fillRate(pool.uuid(), target),
               forecasts.timeToFull(host, pool.uuid(), target).orElse(null),
-              pool.autoExtend(),
+              ownRule,
               pool.health(),
-              null));
+              file != null && file.diskLimitBytes(usage) - usage.sizeBytes() < pool.unitBytes()
+                  ? "the disk that holds %s has no space for it; free or add space there"
+                      .formatted(file.path())
+                  : null));
     }
 
     /// A classic snapshot's store grows, and any other volume with its file system.

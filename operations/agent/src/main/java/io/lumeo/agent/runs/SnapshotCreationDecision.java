@@ -103,7 +103,7 @@ sealed interface SnapshotCreationDecision {
     }
 
     private SnapshotCreationDecision thin(Pool pool) {
-      var minimum = minimumFree(pool.data());
+      var minimum = minimumFree(pool.dataCapacity());
       if (!(minimum instanceof AdmissionDecision.Admitted)) {
         return notNow(minimum);
       }
@@ -126,7 +126,7 @@ sealed interface SnapshotCreationDecision {
     private @Nullable String overProvisioningRefusal(Pool pool) {
       var free = new SizeOrPercent.Percent(policy.settings().overProvisioning().freePercent());
       return SnapshotAdmissionChecker.checkMinimumFree(
-                  pool.data(),
+                  pool.dataCapacity(),
                   new MinFreeSpaceRule(free, MinFreeSpaceRule.Action.REFUSE),
                   List.of(),
                   snapshots,

@@ -90,7 +90,7 @@ public final class TrashPurger {
     return inventory
         .pool(volume.dataPool())
         .filter(Pool::isThin) // these may well be given out
-        .filter(pool -> isNearlyFull(pool.data()) || isNearlyFull(pool.metadata()))
+        .filter(pool -> isNearlyFull(pool.dataCapacity()) || isNearlyFull(pool.metadataCapacity()))
         .isPresent();
   }
 

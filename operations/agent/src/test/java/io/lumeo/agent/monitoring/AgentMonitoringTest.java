@@ -68,13 +68,30 @@ class AgentMonitoringTest {
         station.poll();
         polls++;
       }
-      assertThat(host.poolUsedBytes).isLessThan(host.poolBytes * 6 / 10);
-      assertThat(polls).isLessThan(20);
+      assertThat(host.poolUsedBytes).isLessThan(host.poolBytes * 65 / 100);
+      assertThat(polls).isLessThan(30);
       assertThat(station.notifications().getFirst())
           .contains("Thin pool vg0/thin on db1 will be full in")
           .contains("extend-pool-data db1:vg0/thin 120G")
           .contains("at the current rate")
           .contains("critical");
+    }
+  }
+
+  @Test
+  void importsThatFitRaiseNoAlert() throws IOException, InterruptedException {
+    try (var station = station(TOLD)) {
+      var host = HostFixture.host("db1");
+      host.poolUsedBytes = 0;
+      station.hosts.add(host);
+      station.polls(4);
+      // GiB per poll: a small import, a large one that a poll splits, and a longer one.
+      for (long gibibytes : List.of(1, 0, 0, 20, 20, 0, 0, 2, 2, 2, 2, 0, 0)) {
+        host.poolUsedBytes += gibibytes * HostFixture.GIB;
+        station.poll();
+      }
+      station.polls(60);
+      assertThat(station.notifications()).isEmpty();
     }
   }
 
@@ -85,7 +102,9 @@ class AgentMonitoringTest {
       var host = HostFixture.host("db1");
       station.hosts.add(host);
       for (var minutes : List.of(8, 11, 11)) {
-        for (var poll = 0; poll < 6; poll++) {
+        host.poolUsedBytes = 50 * HostFixture.GIB;
+        station.poll();
+        for (var poll = 0; poll < 16; poll++) {
           host.poolUsedBytes += HostFixture.GIB;
           station.poll();
         }

@@ -26,6 +26,15 @@ public enum Metric {
   THIN_POOL_DATA_USED_BYTES("host vg pool", "The pool's data in use."),
   THIN_POOL_METADATA_SIZE_BYTES("host vg pool", "Size of the pool's metadata."),
   THIN_POOL_METADATA_USED_BYTES("host vg pool", "The pool's metadata in use."),
+  THIN_POOL_DATA_CAPACITY_BYTES(
+      "host vg pool",
+      "Data that the pool can hold, counting the disk under it and its own growth."),
+  THIN_POOL_METADATA_CAPACITY_BYTES(
+      "host vg pool",
+      "Metadata that the pool can hold, counting the disk under it and its own growth."),
+  THIN_POOL_DISK_USED_RATIO(
+      "host vg pool",
+      "How full the disk under the pool's files is, relative to their size if that is smaller."),
   THIN_POOL_METADATA_NEEDED_BYTES(
       "host vg pool", "Projected metadata usage when the pool's data is full at its current size."),
   THIN_POOL_CHUNK_SIZE_BYTES("host vg pool", "Allocation unit of the pool."),

@@ -7,6 +7,7 @@ import io.lumeo.alerts.MetricUnit;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Severity;
+import io.lumeo.storage.BackingFile;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.UsageSample;
@@ -244,7 +245,12 @@ public final class StorageMetrics {
         with(labels, "uuid", pool.uuid(), "kind", pool.traits().label().replace('-', '_')),
         1);
     addSample(Metric.THIN_POOL_DATA_SIZE_BYTES, labels, data.sizeBytes());
-    addSample(Metric.THIN_POOL_DATA_USED_BYTES, labels, data.usedBytes());
+    samples.add(
+        Metric.THIN_POOL_DATA_USED_BYTES
+            .of(labels, (double) data.usedBytes())
+            .withSubject(subject)
+            .because(pool.diskLimitedFile().map(BackingFile::describeDisk).orElse("")));
+    capacity(pool, labels);
     if (metadata != null) {
       addSample(Metric.THIN_POOL_METADATA_SIZE_BYTES, labels, metadata.sizeBytes());
       addSample(Metric.THIN_POOL_METADATA_USED_BYTES, labels, metadata.usedBytes());
@@ -267,6 +273,21 @@ public final class StorageMetrics {
         Metric.THIN_POOL_AUTOEXTEND_MISCONFIGURED,
         labels,
         rule != null && !rule.monitored() ? 1 : 0);
+  }
+
+  private void capacity(Pool pool, Map<String, String> labels) {
+    addSample(Metric.THIN_POOL_DATA_CAPACITY_BYTES, labels, pool.dataCapacity().sizeBytes());
+    var metadata = pool.metadataCapacity();
+    if (metadata != null) {
+      addSample(Metric.THIN_POOL_METADATA_CAPACITY_BYTES, labels, metadata.sizeBytes());
+    }
+    pool.fullestDisk()
+        .map(disk ->
+            Metric.THIN_POOL_DISK_USED_RATIO
+                .of(labels, disk.ratio())
+                .withSubject(subject)
+                .because(disk.file().describeDisk()))
+        .ifPresent(samples::add);
   }
 
   private double virtualBytes(Pool pool, boolean withSnapshots) {

@@ -23,6 +23,15 @@ public record BurstFillRate(double bytesPerSecond, @Nullable Duration toFull) {
   /// Below this share of the rate, a burst pauses.
   private static final double PAUSE_SHARE = 0.1;
 
+  /// Growth within this time is one jump, however often it was sampled.
+  private static final Duration JUMP = Duration.ofSeconds(15);
+
+  /// A poll can split a jump. Two intervals count as one unless they are longer than this together.
+  private static final Duration SPLIT_JUMP = Duration.ofSeconds(150);
+
+  /// A burst is projected to at most this multiple of what it has written.
+  private static final int MAX_PROJECTION = 3;
+
   /// Computes the rate over the ten minutes before `now`.
   ///
   /// @param samples used bytes, oldest first; fewer than four in the window count as no growth
@@ -92,6 +101,44 @@ public record BurstFillRate(double bytesPerSecond, @Nullable Duration toFull) {
       rates[i] = (after.value() - before.value()) * 1000 / millis;
     }
     return rates;
+  }
+
+  /// The time to full that justifies an alert; null if there is none.
+  ///
+  /// Any import or `mkfs` is fast enough to fill a pool in minutes, but ends long before. So
+  /// [#toFull] holds only once the growth, without its largest jump, has taken a quarter of the
+  /// space that was free. Until then that growth is averaged over at least ten minutes.
+  ///
+  /// @param samples those from which this rate was computed
+  public @Nullable Duration sustainedToFull(List<TimeSeriesSample> samples, double limitBytes) {
+    if (toFull == null) {
+      return null;
+    }
+    var last = samples.getLast();
+    var lowest = samples.stream().mapToDouble(TimeSeriesSample::value).min().orElseThrow();
+    var sustained = Math.max(0, last.value() - lowest - largestJump(samples));
+    if (sustained * MAX_PROJECTION >= limitBytes - last.value()) {
+      return toFull;
+    }
+    var seconds =
+        Math.max(
+            WINDOW.toSeconds(), Duration.between(samples.getFirst().at(), last.at()).toSeconds());
+    var averaged = at(sustained / seconds, last, limitBytes);
+    return averaged.fillsWithin(toFull) ? toFull : averaged.toFull();
+  }
+
+  private static double largestJump(List<TimeSeriesSample> samples) {
+    var largest = 0.0;
+    for (var from = 0; from < samples.size(); from++) {
+      for (var to = from + 1; to < samples.size(); to++) {
+        var span = Duration.between(samples.get(from).at(), samples.get(to).at());
+        if (span.compareTo(to - from <= 2 ? SPLIT_JUMP : JUMP) > 0) {
+          break;
+        }
+        largest = Math.max(largest, samples.get(to).value() - samples.get(from).value());
+      }
+    }
+    return largest;
   }
 
   /// Whether it is full within `span` at this rate.

@@ -17,6 +17,7 @@ import io.lumeo.storage.health.ProblemCollector;
 import io.lumeo.storage.health.RemedyAdvisor;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 /// Evaluates the table of rules once for one system, of any kind. A pure function.
@@ -34,7 +35,7 @@ public final class HealthChecker {
     var seen = new ArrayList<MetricSample>(StorageMetrics.of(inventory, List.of(), now));
     seen.addAll(StorageMetrics.ofChecks(withCommonChecks(diagnosis, advisor)));
     for (var pool : inventory.pools()) {
-      if (pool.isThin()) {
+      if (pool.isThin() && Objects.equals(pool.metadata(), pool.metadataCapacity())) {
         seen.add(StorageMetrics.metadataNeeded(inventory, pool, MetadataSizeEstimator.bytes(pool)));
       }
     }
@@ -84,8 +85,8 @@ public final class HealthChecker {
     for (var pool : inventory.pools()) {
       if (pool.isThin() && !pool.sharesAllSpace()) {
         var name = inventory.nameOf(pool);
-        gauges.add(UsageGauge.of(name + " data", pool.data(), limits.poolData()));
-        var metadata = pool.metadata();
+        gauges.add(UsageGauge.of(name + " data", pool.dataCapacity(), limits.poolData()));
+        var metadata = pool.metadataCapacity();
         if (metadata != null) {
           gauges.add(UsageGauge.of(name + " metadata", metadata, limits.poolMetadata()));
         }

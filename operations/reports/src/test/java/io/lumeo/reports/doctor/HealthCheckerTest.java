@@ -20,6 +20,7 @@ import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.problem.Severity;
+import io.lumeo.storage.BackingFile;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.SpaceUsage;
@@ -232,6 +233,15 @@ class HealthCheckerTest {
             host -> host.poolData(0.95),
             "95 % full",
             "extend-pool-data vg/pool 59868M"),
+        row(
+            ProblemCode.POOL_DISK_FULL,
+            CRITICAL,
+            "vg/pool",
+            host ->
+                host.pool(it ->
+                    JsonRecordMapper.with(
+                        it, "dataFile", new BackingFile("/p.data", "1", 1L << 40, 3 << 20, 0, 0))),
+            "/p.data has only 3 MiB free"),
         row(
             ProblemCode.POOL_METADATA_FULL,
             WARNING,

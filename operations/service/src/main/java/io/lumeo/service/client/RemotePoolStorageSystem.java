@@ -6,6 +6,7 @@ import static io.lumeo.service.client.PoolServerClient.encode;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.pools.NbdExportView;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.service.client.RemoteDriverMessages.DriverDetails;
 import io.lumeo.service.client.RemoteDriverMessages.UnfinishedPlans;
@@ -19,6 +20,7 @@ import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.VolumeIoCounters;
 import io.lumeo.storage.content.BlockDeviceRangeChannel;
 import io.lumeo.storage.content.ChangedExtent;
 import io.lumeo.storage.content.CloneBasedInspector;
@@ -114,13 +116,16 @@ record RemotePoolStorageSystem(
   public List<UsageSample> usage() throws StorageSystemException {
     var seen = inventory();
     return Stream.concat(
-            seen.pools().stream()
-                .map(pool ->
-                    new UsageSample(pool.uuid(), pool.data(), pool.metadata(), pool.health())),
+            seen.pools().stream().map(UsageSample::of),
             seen.volumes().stream()
                 .map(
                     volume -> new UsageSample(volume.uuid(), volume.data(), null, volume.health())))
         .toList();
+  }
+
+  @Override
+  public Map<String, VolumeIoCounters> ioCounters() throws StorageSystemException {
+    return NbdExportView.ioCounters(server.exports());
   }
 
   @Override

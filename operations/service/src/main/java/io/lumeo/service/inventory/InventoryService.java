@@ -64,7 +64,7 @@ public record InventoryService(LocalServiceContext context) {
           var all =
               new LinkedHashMap<String, @Nullable Object>(
                   JsonRecordMapper.fields(PoolRow.of(names, pool, target.usageLevel(pool))));
-          if (pool.usable() == null) {
+          if (pool.usableSpaceIfDifferent() == null) {
             all.remove("usableSizeBytes");
             all.remove("usableFreeBytes");
           }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// @param state the health reported by the system
 /// @param status the health, or `warning` or `critical` if usage is worse
 /// @param usableSizeBytes in bytes of client data, like `usableFreeBytes`; null unless the other
-///   sizes are raw
+///   sizes are raw, or the disk under the pool or auto-extend changes its capacity
 /// @param volumeCount excludes the trash, like `snapshotCount`
 /// @param overProvisioning the total size of its volumes divided by its own size
 
@@ -45,7 +45,7 @@ public record PoolRow(
     var live = all.stream().filter(one -> !VolumeNameResolver.isTrashed(one)).toList();
     long snapshots = live.stream().filter(Volume::isSnapshot).count();
     var data = pool.data();
-    var usable = pool.usable();
+    var usable = pool.usableSpaceIfDifferent();
     var metadata = pool.metadata();
     return new PoolRow(
         pool.name(),
@@ -57,7 +57,7 @@ public record PoolRow(
         usable == null ? null : usable.freeBytes(),
         data.sizeBytes(),
         data.usedBytes(),
-        data.freeBytes(),
+        pool.dataFreeBytes(),
         metadata == null ? null : metadata.sizeBytes(),
         metadata == null ? null : metadata.usedBytes(),
         live.size() - snapshots,

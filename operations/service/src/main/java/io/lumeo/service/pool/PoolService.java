@@ -64,7 +64,7 @@ public record PoolService(ServiceContext context) {
 
   /// Configures auto-extend for a thin pool.
   ///
-  /// @param settings may contain only the maximum size
+  /// @param settings may contain only the maximum size; without one, the pool keeps its maximum
   /// @param thresholdPercent 0 to disable
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
@@ -75,9 +75,7 @@ public record PoolService(ServiceContext context) {
     return ChangeRunner.runOne(
         context,
         pool.system(),
-        names ->
-            autoExtendChange(
-                settings.options(thinPool(names, pool).uuid()), thresholdPercent, stepPercent));
+        names -> autoExtendChange(thinPool(names, pool), settings, thresholdPercent, stepPercent));
   }
 
   /// Sends a dm-thin message, such as `create_thin 0`.
@@ -149,8 +147,9 @@ public record PoolService(ServiceContext context) {
                 .formatted(HumanFormat.flooredBytes(dataBytes), andMetadata));
   }
 
-  private static Change autoExtendChange(Change.SetPoolOptions wanted, int threshold, int step)
-      throws StorageException {
+  private static Change autoExtendChange(
+      Pool pool, PoolUpdateRequest settings, int threshold, int step) throws StorageException {
+    var wanted = settings.options(pool.uuid());
     if (wanted.hasAdvancedOptions()
         || wanted.discards() != null
         || wanted.errorIfNoSpace() != null) {
@@ -158,11 +157,14 @@ public record PoolService(ServiceContext context) {
           "--auto-extend-at can be combined only with --auto-extend-by and"
               + " --auto-extend-max; set other options separately");
     }
+    var current = pool.autoExtend();
+    var maximum =
+        wanted.autoExtendMaximumBytes() == null && current != null
+            ? current.maximumBytes()
+            : wanted.autoExtendMaximumBytes();
     return new Change.SetAutoExtend(
         wanted.pool(),
-        threshold == 0
-            ? null
-            : new Pool.AutoExtendRule(threshold, step, true, wanted.autoExtendMaximumBytes()));
+        threshold == 0 ? null : new Pool.AutoExtendRule(threshold, step, true, maximum));
   }
 
   private static Pool thinPool(VolumeNameResolver names, StorageAddress address)

@@ -3,6 +3,7 @@ package io.lumeo.storage.health;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.BackingFile;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.ReclaimableSnapshotSpace;
@@ -131,12 +132,15 @@ public final class RemedyAdvisor {
     long size = pool.data().sizeBytes();
     var advice =
         new ArrayList<>(
-            extend(
-                pool,
-                size,
-                size / STEP_DIVISOR,
-                shortfallBytes(pool.data(), limit(ProblemCode.POOL_DATA_FULL, pool)),
-                bytes -> new Change.ExtendPoolData(pool.uuid(), bytes)));
+            pool.diskLimitedFile()
+                .map(RemedyAdvisor::freeDiskSpace)
+                .orElseGet(() ->
+                    extend(
+                        pool,
+                        size,
+                        size / STEP_DIVISOR,
+                        shortfallBytes(pool.data(), limit(ProblemCode.POOL_DATA_FULL, pool)),
+                        bytes -> new Change.ExtendPoolData(pool.uuid(), bytes))));
     var trash =
         volumesOf(pool)
             .filter(VolumeNameResolver::isTrashed)
@@ -153,6 +157,22 @@ public final class RemedyAdvisor {
     }
     purge(trash).ifPresent(advice::add);
     return List.copyOf(advice);
+  }
+
+  /// Recommends gaining space on the fullest disk under a pool.
+  public List<Remedy> freeDisk(Pool pool) {
+    return pool.fullestDisk()
+        .map(Pool.DiskUsage::file)
+        .filter(file -> !file.equals(pool.dataFile()))
+        .map(RemedyAdvisor::freeDiskSpace)
+        .orElseGet(() -> freeSpace(pool));
+  }
+
+  private static List<Remedy> freeDiskSpace(BackingFile file) {
+    return List.of(
+        Remedy.manual(
+            "Free or add space on the disk that holds %s; extending the pool does not help."
+                .formatted(file.path())));
   }
 
   /// A volume's mapped size does not predict the space freed by a purge if its blocks may be
@@ -220,7 +240,7 @@ public final class RemedyAdvisor {
   /// Ignores changes that gain less than 1 % of the pool.
   private Optional<Remedy> bestOfPool(
       Pool pool, ToLongFunction<Volume> gainBytes, Function<Volume, Change> change) {
-    long minGainBytes = pool.data().sizeBytes() / 100;
+    long minGainBytes = (pool.data().usedBytes() + pool.dataFreeBytes()) / 100;
     return best(
         volumesOf(pool).filter(it -> gainBytes.applyAsLong(it) > minGainBytes), gainBytes, change);
   }
@@ -288,7 +308,9 @@ public final class RemedyAdvisor {
   public List<Remedy> extendFullResource(Pool pool) {
     var metadata = pool.metadata();
     if (pool.health().state() == HealthStatus.State.OUT_OF_SPACE
-        && (metadata == null || pool.data().ratio() >= metadata.ratio())) {
+        && (metadata == null
+            || pool.data().ratio() >= metadata.ratio()
+            || pool.fullestDisk().filter(disk -> disk.ratio() >= metadata.ratio()).isPresent())) {
       return freeSpace(pool);
     }
     boolean isFull =
