@@ -22,6 +22,8 @@
     <module>base/block</module>
     <module>base/common</module>
     <module>base/commands</module>
+    <module>base/filesystem</module>
+    <module>base/helper</module>
 
     <module>engine/persistent-data</module>
     <module>engine/thin</module>
@@ -419,6 +421,16 @@
       <dependency>
         <groupId>io.lumeo</groupId>
         <artifactId>commands</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.lumeo</groupId>
+        <artifactId>filesystem</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.lumeo</groupId>
+        <artifactId>helper</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

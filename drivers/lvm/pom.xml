@@ -25,6 +25,14 @@
       <artifactId>commands</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.lumeo</groupId>
+      <artifactId>filesystem</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
+      <artifactId>helper</artifactId>
+    </dependency>
+    <dependency>
       <groupId>tools.jackson.core</groupId>
       <artifactId>jackson-core</artifactId>
     </dependency>

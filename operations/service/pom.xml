@@ -42,6 +42,14 @@
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
+      <artifactId>filesystem</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
+      <artifactId>helper</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
       <artifactId>nbd</artifactId>
     </dependency>
     <dependency>

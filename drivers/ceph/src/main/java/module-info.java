@@ -5,6 +5,7 @@ import org.jspecify.annotations.NullMarked;
 module io.lumeo.ceph {
   requires transitive io.lumeo.commands;
   requires transitive io.lumeo.storage;
+  requires io.lumeo.filesystem;
   requires static transitive org.jspecify;
 
   exports io.lumeo.ceph;

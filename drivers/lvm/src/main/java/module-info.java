@@ -5,6 +5,8 @@ import org.jspecify.annotations.NullMarked;
 module io.lumeo.lvm {
   requires transitive io.lumeo.storage;
   requires transitive io.lumeo.commands;
+  requires transitive io.lumeo.filesystem;
+  requires io.lumeo.helper;
   requires tools.jackson.core;
   requires static transitive org.jspecify;
 

@@ -12,7 +12,10 @@ module io.lumeo.service {
   requires transitive io.lumeo.pools;
   requires transitive io.lumeo.s3;
   requires transitive io.lumeo.tuning;
+  requires transitive io.lumeo.filesystem;
   requires io.lumeo.fuse;
+  requires io.lumeo.helper;
+  requires jdk.net;
   requires io.lumeo.nbd;
   requires static transitive org.jspecify;
 

@@ -7,7 +7,7 @@ import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
-import io.lumeo.commands.helper.RootHelperServer;
+import io.lumeo.helper.RootHelperServer;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.testing.Nightly;

@@ -2,7 +2,7 @@ package io.lumeo.server;
 
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.LocalCommandRunner;
-import io.lumeo.commands.helper.RootHelperClient;
+import io.lumeo.helper.RootHelperClient;
 import io.lumeo.service.local.HostConnector;
 import io.lumeo.service.local.ProcessEnvironment;
 import java.nio.file.Path;

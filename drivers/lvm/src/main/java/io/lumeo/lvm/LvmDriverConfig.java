@@ -1,6 +1,6 @@
 package io.lumeo.lvm;
 
-import io.lumeo.commands.helper.CommandAllowlist;
+import io.lumeo.helper.CommandAllowlist;
 import java.nio.file.Path;
 
 /// Per-host settings of the LVM driver.

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.helper.CommandAllowlist;
+import io.lumeo.helper.CommandAllowlist;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;

@@ -6,7 +6,7 @@ import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
-import io.lumeo.commands.helper.CommandAllowlist;
+import io.lumeo.helper.CommandAllowlist;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package io.lumeo.lvm.inspection;
 
 import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.MountSandbox;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.filesystem.MountSandbox;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.inventory.BlkidResult;
 import io.lumeo.storage.StorageSystemException;

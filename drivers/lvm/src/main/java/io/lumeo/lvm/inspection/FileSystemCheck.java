@@ -1,9 +1,9 @@
 package io.lumeo.lvm.inspection;
 
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.MountSandbox;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.filesystem.MountSandbox;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.inspection.PrivateMount.MountFailedException;
 import io.lumeo.lvm.plan.LvmPlanStep;

@@ -2,9 +2,9 @@ package io.lumeo.lvm.inspection;
 
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.MountSandbox;
 import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.filesystem.MountSandbox;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.SnapshotInspectionReport.CheckOutcome;

@@ -1,7 +1,7 @@
 package io.lumeo.lvm.plan;
 
-import io.lumeo.commands.FileSystemFreeze;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.filesystem.FileSystemFreeze;
 import io.lumeo.lvm.LvmCommandBuilder;
 import io.lumeo.lvm.execution.LvmMetadataBackupName;
 import io.lumeo.lvm.report.LogicalVolumeRow;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.LocalCommandRunner;
-import io.lumeo.commands.helper.CommandAllowlist;
+import io.lumeo.helper.CommandAllowlist;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.health.FileSystemSizeReader.SizeQuery;
 import io.lumeo.testing.ScriptedCommandRunner;

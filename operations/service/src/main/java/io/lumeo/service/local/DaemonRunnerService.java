@@ -5,7 +5,7 @@ import io.lumeo.agent.process.AgentProcess;
 import io.lumeo.agent.process.SystemdNotifier;
 import io.lumeo.block.StorageException;
 import io.lumeo.commands.LocalCommandRunner;
-import io.lumeo.commands.helper.RootHelperServer;
+import io.lumeo.helper.RootHelperServer;
 import io.lumeo.service.config.ConfigurationFile;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.helper.CommandAllowlist;
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.helper.CommandAllowlist;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.testing.ScriptedCommandRunner;

@@ -4,9 +4,9 @@ import static io.lumeo.compatibility.lvm.LvmGuest.none;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.MountSandbox;
-import io.lumeo.commands.helper.CommandAllowlist;
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.filesystem.MountSandbox;
+import io.lumeo.helper.CommandAllowlist;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.SnapshotInspectionReport.CheckOutcome;
 import io.lumeo.storage.content.SnapshotInspectionRequest;

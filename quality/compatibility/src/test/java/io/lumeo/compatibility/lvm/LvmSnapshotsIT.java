@@ -5,7 +5,7 @@ import static io.lumeo.compatibility.lvm.LvmGuest.none;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.commands.FileSystemFreeze;
+import io.lumeo.filesystem.FileSystemFreeze;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.OutOfSpace;
 import io.lumeo.storage.StorageSystemException.Refused;

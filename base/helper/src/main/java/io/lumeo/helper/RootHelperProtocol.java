@@ -1,4 +1,4 @@
-package io.lumeo.commands.helper;
+package io.lumeo.helper;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

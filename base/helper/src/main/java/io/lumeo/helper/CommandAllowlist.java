@@ -1,8 +1,8 @@
-package io.lumeo.commands.helper;
+package io.lumeo.helper;
 
-import io.lumeo.commands.FileSystemFreeze;
 import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.MountSandbox;
+import io.lumeo.filesystem.FileSystemFreeze;
+import io.lumeo.filesystem.MountSandbox;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;

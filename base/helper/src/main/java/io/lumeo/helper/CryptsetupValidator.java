@@ -1,4 +1,4 @@
-package io.lumeo.commands.helper;
+package io.lumeo.helper;
 
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;

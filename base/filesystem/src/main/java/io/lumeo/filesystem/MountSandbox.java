@@ -1,4 +1,4 @@
-package io.lumeo.commands;
+package io.lumeo.filesystem;
 
 import java.nio.file.Path;
 import java.util.ArrayList;

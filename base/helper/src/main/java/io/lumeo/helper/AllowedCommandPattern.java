@@ -1,4 +1,4 @@
-package io.lumeo.commands.helper;
+package io.lumeo.helper;
 
 import java.util.ArrayList;
 import java.util.List;

@@ -1,4 +1,4 @@
-package io.lumeo.commands.helper;
+package io.lumeo.helper;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -8,7 +8,7 @@ import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.LocalCommandRunner;
-import io.lumeo.commands.MountSandbox;
+import io.lumeo.filesystem.MountSandbox;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

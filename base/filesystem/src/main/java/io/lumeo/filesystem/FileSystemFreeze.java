@@ -1,4 +1,4 @@
-package io.lumeo.commands;
+package io.lumeo.filesystem;
 
 import java.util.ArrayList;
 import java.util.List;
