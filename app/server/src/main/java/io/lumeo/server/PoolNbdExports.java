@@ -2,6 +2,7 @@ package io.lumeo.server;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
+import io.lumeo.nbd.NbdContentId;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.NbdExportProvider;
@@ -81,13 +82,19 @@ public final class PoolNbdExports implements NbdExportProvider {
   private NbdExport open(ThinVolume volume) throws IOException {
     enter(volume);
     try {
-      // Read again after entering: until then it could still be moved to the trash.
-      if (VolumeTags.isInTrash(volumes.get(volume.id()).tags())) {
+      // Read again after entering: until then it could still be rolled back or moved to the trash.
+      var tags = volumes.get(volume.id()).tags();
+      if (VolumeTags.isInTrash(tags)) {
         throw new StorageException.NotFound(
             "'%s' is in the trash and is not served; restore it first".formatted(volume.name()));
       }
       return new VolumeExport(
-          this, volume.id(), volume.name(), volumes.open(volume.id()), description(volume));
+          this,
+          volume.id(),
+          volume.name(),
+          volumes.open(volume.id()),
+          description(volume),
+          Optional.of(new NbdContentId(volumes.uuid(volume), VolumeTags.generationIn(tags))));
     } catch (IOException | RuntimeException e) {
       leave(volume.id());
       throw e;
@@ -227,7 +234,12 @@ public final class PoolNbdExports implements NbdExportProvider {
 
   /// A volume as one connection has it open.
   record VolumeExport(
-      PoolNbdExports owner, ThinDeviceId id, String name, BlockDevice device, String description)
+      PoolNbdExports owner,
+      ThinDeviceId id,
+      String name,
+      BlockDevice device,
+      String description,
+      Optional<NbdContentId> contentId)
       implements NbdExport {
     @Override
     public @Nullable NbdMetadataContext context(String context) throws IOException {
@@ -239,7 +251,8 @@ public final class PoolNbdExports implements NbdExportProvider {
     @Override
     public NbdExport forReconnectingClient() {
       return device instanceof ThinDevice thin
-          ? new VolumeExport(owner, id, name, new MappingCommittingDevice(thin), description)
+          ? new VolumeExport(
+              owner, id, name, new MappingCommittingDevice(thin), description, contentId)
           : this;
     }
 

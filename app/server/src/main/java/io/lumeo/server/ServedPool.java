@@ -217,6 +217,7 @@ public final class ServedPool implements Closeable {
   /// The client addresses of each open device.
   private Map<ThinDeviceId, List<String>> clients() {
     return nbd.clients().stream()
+        .filter(client -> client.export() instanceof PoolNbdExports.VolumeExport)
         .collect(
             Collectors.groupingBy(
                 client -> ((PoolNbdExports.VolumeExport) client.export()).id(),

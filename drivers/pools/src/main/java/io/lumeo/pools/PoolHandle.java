@@ -272,8 +272,7 @@ public class PoolHandle implements Closeable {
   ///   changed since `volume` was read, so that an extension never shrinks it
   public void resize(ThinVolume volume, long sizeBytes) throws IOException {
     if (sizeBytes < volume.sizeBytes()) {
-      exportController.runExclusively(
-          volume, () -> volumes.resize(volume.id(), volume.sizeBytes(), sizeBytes));
+      replaceContent(volume, () -> volumes.resize(volume.id(), volume.sizeBytes(), sizeBytes));
     } else {
       volumes.resize(volume.id(), volume.sizeBytes(), sizeBytes);
     }
@@ -299,9 +298,24 @@ public class PoolHandle implements Closeable {
     if (!progress.update(0, 1)) {
       throw new InterruptedIOException("the rollback was stopped before any change was made");
     }
-    exportController.runExclusively(volume, () -> volumes.rollback(volume.id(), snapshot.id()));
+    replaceContent(volume, () -> volumes.rollback(volume.id(), snapshot.id()));
     volumes.reclaim(progress);
     progress.update(1, 1);
+  }
+
+  /// Advances the generation first, so that no crash lets a disconnected client see the new
+  /// content.
+  private void replaceContent(
+      ThinVolume volume, NbdExportController.ExclusiveOperation<ThinVolume> change)
+      throws IOException {
+    exportController.runExclusively(
+        volume,
+        () -> {
+          var current = volumes.get(volume.id());
+          volumes.relabel(
+              volume.id(), current.name(), VolumeTags.withNextGeneration(current.tags()));
+          return change.run();
+        });
   }
 
   /// Unmaps whole blocks of zeroes. Returns the bytes unmapped.

@@ -4,6 +4,7 @@ import io.lumeo.block.BlockDevice;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// One connection's handle to an exported block device.
@@ -22,6 +23,11 @@ public interface NbdExport extends Closeable {
   /// A one-line description; may be empty.
   default String description() {
     return "";
+  }
+
+  /// The identity of the content; empty if it is unknown.
+  default Optional<NbdContentId> contentId() {
+    return Optional.empty();
   }
 
   /// Returns a metadata context other than `base:allocation` and `lumeo:space`, such as

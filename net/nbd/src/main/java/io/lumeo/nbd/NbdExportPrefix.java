@@ -15,5 +15,13 @@ public final class NbdExportPrefix {
   /// read as zeroes. It precedes the other prefixes.
   public static final String TRIM_ZEROES = "trim-zeroes/";
 
+  /// Gives an export without data, whose description is the [NbdContentId] of the named one.
+  public static final String IDENTIFY = "identify/";
+
+  /// As `generation/N/NAME`, fails all I/O unless the content still has this
+  /// [generation][NbdContentId#generation]. The cache of a client that reconnects after a rollback
+  /// would corrupt the new content. `NAME` may have another prefix.
+  public static final String GENERATION = "generation/";
+
   private NbdExportPrefix() {}
 }

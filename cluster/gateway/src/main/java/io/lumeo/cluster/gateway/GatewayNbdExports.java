@@ -3,6 +3,7 @@ package io.lumeo.cluster.gateway;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
+import io.lumeo.nbd.NbdContentId;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.NbdExportProvider;
@@ -131,6 +132,11 @@ public final class GatewayNbdExports implements NbdExportProvider {
     @Override
     public String description() {
       return describe(device.isReadOnly());
+    }
+
+    @Override
+    public Optional<NbdContentId> contentId() {
+      return device.contentId();
     }
 
     @Override

@@ -8,11 +8,13 @@ import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.nbd.NbdContentId;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.time.Duration;
 import java.util.BitSet;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntFunction;
@@ -45,6 +47,10 @@ public final class ReplicatedVolume implements BlockDevice {
   ReplicatedVolume honoringAsyncWal() {
     honorsAsyncWal = true;
     return this;
+  }
+
+  Optional<NbdContentId> contentId() {
+    return volume.contentId();
   }
 
   public String name() {

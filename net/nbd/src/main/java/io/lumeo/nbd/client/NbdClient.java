@@ -5,7 +5,9 @@ import io.lumeo.block.ExtentState;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
+import io.lumeo.nbd.NbdContentId;
 import io.lumeo.nbd.NbdExportInfo;
+import io.lumeo.nbd.NbdExportPrefix;
 import io.lumeo.nbd.protocol.NbdCommand;
 import io.lumeo.nbd.protocol.NbdProtocol;
 import io.lumeo.nbd.protocol.NbdRequestLayout;
@@ -85,6 +87,19 @@ public final class NbdClient implements BlockDevice {
     } catch (IOException | RuntimeException e) {
       channel.close();
       throw e;
+    }
+  }
+
+  /// Asks a Lumeo server for the identity of an export's content.
+  ///
+  /// @return empty if the export does not exist or the server does not tell, as in release 0.1.0
+  /// @throws IOException if the connection or the handshake fails
+  public static Optional<NbdContentId> identify(SocketAddress address, String exportName)
+      throws IOException {
+    try (var client = connect(address, NbdExportPrefix.IDENTIFY + exportName)) {
+      return NbdContentId.parse(client.negotiated.description());
+    } catch (StorageException.NotFound _) {
+      return Optional.empty();
     }
   }
 

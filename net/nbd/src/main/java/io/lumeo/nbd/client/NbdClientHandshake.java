@@ -99,7 +99,8 @@ final class NbdClientHandshake {
         collected.preferredBytes,
         collected.maxPayloadBytes,
         structured,
-        allocation);
+        allocation,
+        collected.description);
   }
 
   private boolean select(String exportName, NbdAllocationContext context) throws IOException {
@@ -122,11 +123,12 @@ final class NbdClientHandshake {
   /// requested.
   private static byte[] info(String exportName) {
     byte[] name = exportName.getBytes(UTF_8);
-    return ByteBuffer.allocate(Integer.BYTES + name.length + 2 * Short.BYTES)
+    return ByteBuffer.allocate(Integer.BYTES + name.length + 3 * Short.BYTES)
         .putInt(name.length)
         .put(name)
-        .putShort((short) 1)
+        .putShort((short) 2)
         .putShort((short) NbdProtocol.INFO_BLOCK_SIZE)
+        .putShort((short) NbdProtocol.INFO_DESCRIPTION)
         .array();
   }
 
@@ -134,6 +136,7 @@ final class NbdClientHandshake {
   private static final class ExportInfoCollector implements Consumer<OptionReply> {
     private long sizeBytes;
     private int flags;
+    private String description = "";
     private int minimumBytes = 1;
     private int preferredBytes = DEFAULT_PREFERRED_BYTES;
     private int maxPayloadBytes = DEFAULT_PAYLOAD_BYTES;
@@ -154,6 +157,7 @@ final class NbdClientHandshake {
           long max = Integer.toUnsignedLong(reply.data.getInt());
           maxPayloadBytes = (int) Math.min(max, DEFAULT_PAYLOAD_BYTES);
         }
+        case NbdProtocol.INFO_DESCRIPTION -> description = UTF_8.decode(reply.data).toString();
         default -> {} // clients ignore unknown information types
       }
     }

@@ -10,7 +10,8 @@ record NbdNegotiatedParameters(
     int preferredBytes,
     int maxPayloadBytes,
     boolean structuredReplies,
-    boolean allocation) {
+    boolean allocation,
+    String description) {
 
   boolean has(int flag) {
     return (flags & flag) != 0;

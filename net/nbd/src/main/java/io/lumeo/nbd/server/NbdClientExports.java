@@ -7,12 +7,16 @@ import io.lumeo.nbd.NbdExportPrefix;
 import io.lumeo.nbd.NbdExportProvider;
 import java.io.IOException;
 import java.util.List;
+import java.util.regex.Pattern;
 import jdk.net.UnixDomainPrincipal;
 import org.jspecify.annotations.Nullable;
 
 /// The exports as one connection sees them: restricted to its user's grants, and with the names of
 /// [NbdExportPrefix].
 final class NbdClientExports implements NbdExportProvider {
+  private static final Pattern PINNED =
+      Pattern.compile(NbdExportPrefix.GENERATION + "(\\d{1,18})/(.*)");
+
   private final NbdServer server;
   private final @Nullable UnixDomainPrincipal otherUser;
 
@@ -44,6 +48,22 @@ final class NbdClientExports implements NbdExportProvider {
   }
 
   private NbdExport openPrefixed(String name) throws IOException {
+    if (name.startsWith(NbdExportPrefix.IDENTIFY)) {
+      return InaccessibleExport.replacing(
+          openPermitted(name.substring(NbdExportPrefix.IDENTIFY.length())));
+    }
+    var pinned = PINNED.matcher(name);
+    if (!pinned.matches()) {
+      return openCurrent(name);
+    }
+    long generation = Long.parseLong(pinned.group(1));
+    var export = openCurrent(pinned.group(2));
+    return export.contentId().filter(id -> id.generation() != generation).isPresent()
+        ? InaccessibleExport.replacing(export)
+        : export;
+  }
+
+  private NbdExport openCurrent(String name) throws IOException {
     if (name.startsWith(NbdExportPrefix.RECONNECT)) {
       var plain = name.substring(NbdExportPrefix.RECONNECT.length());
       var export =

@@ -42,6 +42,13 @@ public final class VolumeTags {
   /// no policy deletes it: the source may be the one that changed.
   public static final String DIVERGED = "lumeo.diverged";
 
+  /// Marks a snapshot of a volume that was in use and could not be frozen. It has what the volume
+  /// would have had after a power failure.
+  public static final String CRASH_CONSISTENT = "lumeo.crash-consistent";
+
+  /// Marks a snapshot for which the virtual machine that uses the volume was frozen or shut off.
+  public static final String QUIESCED = "lumeo.quiesced";
+
   /// Separates a UUID from the ID of an [#attachment] in the name of an NBD export.
   public static final char ATTACHMENT_SEPARATOR = '#';
 
@@ -63,6 +70,7 @@ public final class VolumeTags {
   private static final String CREATED = "lumeo.created=";
   private static final String IDENTITY = "lumeo.id=";
   private static final String SEQUENCE = "lumeo.sequence=";
+  private static final String GENERATION = "lumeo.generation=";
   private static final String TRASH = "lumeo.trash=";
   private static final String TRASH_UNTIL = "lumeo.trash-until=";
   private static final String HOLD = "lumeo.hold=";
@@ -99,6 +107,22 @@ public final class VolumeTags {
     return valueOf(SEQUENCE, tags)
         .filter(number -> NUMBER.matcher(number).matches())
         .map(Long::valueOf);
+  }
+
+  /// The number of times that the content of a pool's volume has been replaced.
+  public static long generationIn(Collection<String> tags) {
+    return valueOf(GENERATION, tags)
+        .filter(NUMBER.asMatchPredicate())
+        .map(Long::valueOf)
+        .orElse(0L);
+  }
+
+  /// Returns the tags with the next [generation][#generationIn].
+  public static SortedSet<String> withNextGeneration(Collection<String> tags) {
+    var next = new TreeSet<>(tags);
+    next.removeIf(tag -> tag.startsWith(GENERATION));
+    next.add(GENERATION + (generationIn(tags) + 1));
+    return next;
   }
 
   /// Marks the replacement that a rollback creates for the volume or snapshot with this uuid.
@@ -487,6 +511,9 @@ public final class VolumeTags {
     }
     valueOf(POLICY, tags).ifPresent(policy -> shown.add("policy " + policy));
     shown.addAll(holds);
+    if (tags.contains(CRASH_CONSISTENT)) {
+      shown.add("crash-consistent");
+    }
     return List.copyOf(shown);
   }
 
@@ -505,6 +532,7 @@ public final class VolumeTags {
         || tag.startsWith(CREATED)
         || tag.startsWith(IDENTITY)
         || tag.startsWith(SEQUENCE)
+        || tag.startsWith(GENERATION)
         || tag.startsWith(KEY_FILE)
         || tag.startsWith(SnapshotAliasMapper.TAG)
         || isTrashTag(tag);

@@ -1,0 +1,70 @@
+package io.lumeo.nbd.server;
+
+import io.lumeo.block.BlockDevice;
+import io.lumeo.block.ExtentVisitor;
+import io.lumeo.block.StorageException;
+import io.lumeo.block.WriteZeroesMode;
+import io.lumeo.nbd.NbdContentId;
+/// An export that holds no volume open and fails all I/O. A reconnecting client would keep its
+/// requests waiting if the handshake were rejected instead.
+import io.lumeo.nbd.NbdExport;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+
+record InaccessibleExport(String name, String description, long sizeBytes)
+    implements NbdExport, BlockDevice {
+
+  /// Closes `export`, and returns its replacement.
+  static NbdExport replacing(NbdExport export) throws IOException {
+    try (export) {
+      return new InaccessibleExport(
+          export.name(),
+          export.contentId().map(NbdContentId::toString).orElse(""),
+          export.device().sizeBytes());
+    }
+  }
+
+  @Override
+  public BlockDevice device() {
+    return this;
+  }
+
+  @Override
+  public void read(long offset, MemorySegment target) throws IOException {
+    throw failure();
+  }
+
+  @Override
+  public void write(long offset, MemorySegment source) throws IOException {
+    throw failure();
+  }
+
+  @Override
+  public void flush() throws IOException {
+    throw failure();
+  }
+
+  @Override
+  public void discard(long offset, long lengthBytes) throws IOException {
+    throw failure();
+  }
+
+  @Override
+  public void writeZeroes(long offset, long lengthBytes, WriteZeroesMode mode) throws IOException {
+    throw failure();
+  }
+
+  @Override
+  public void extents(long offset, long lengthBytes, ExtentVisitor visitor) throws IOException {
+    throw failure();
+  }
+
+  @Override
+  public void close() {}
+
+  private StorageException failure() {
+    return new StorageException.Failed(
+        "'%s' was rolled back or shrunk after this client attached it; attach it again"
+            .formatted(name));
+  }
+}
