@@ -60,6 +60,9 @@ public final class CliCommandFormatter implements RemedyCommandFormatter {
       case SHOW_VOLUME -> "volume show";
       case EXPORT_VOLUME -> "volume export {name}";
       case MOUNT_VOLUME -> "volume mount";
+      case ATTACH_VOLUME -> "volume attach {name}";
+      case REMOVE_PERSISTENT_MOUNT -> "volume umount {path} --persistent";
+      case DETACH_VOLUME -> "volume detach {device}";
       case UNMOUNT_VOLUME -> "volume umount {name} --dir {directory}";
       case REMOUNT_VOLUME -> "volume mount {name} {path}";
       case RESIZE_VOLUME -> "volume resize {name} {size}";

@@ -51,7 +51,8 @@ final class CommandAliases {
       case "rm", "delete", "remove" -> List.of("volume", "delete");
       case "mv" -> List.of("volume", "rename");
       case "unmount" -> List.of("volume", "umount");
-      case "create", "show", "rename", "resize", "mount", "umount" -> List.of("volume", word);
+      case "create", "show", "rename", "resize", "mount", "umount", "attach", "detach" ->
+          List.of("volume", word);
       case "snap" -> List.of("snapshot");
       case "snapshots" -> List.of("snapshot", "list");
       case "rollback" -> List.of("snapshot", "rollback");
@@ -90,11 +91,7 @@ final class CommandAliases {
     if (parent.equals("lumeo grow")) {
       return Optional.of("'lumeo volume resize' grows a volume, 'lumeo pool extend' grows a pool");
     }
-    if (parent.matches("lumeo( volume)?") && word.equals("attach")) {
-      return Optional.of(
-          "'lumeo volume export' shows how to attach a volume to a virtual machine, 'lumeo"
-              + " volume mount' mounts it locally");
-    }
+
     if ((parent + " " + word).matches("lumeo (hosts|host (list|ls))")) {
       return Optional.of("'lumeo pool list' lists the pools of all systems");
     }

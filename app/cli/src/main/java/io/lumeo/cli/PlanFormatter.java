@@ -38,7 +38,7 @@ public final class PlanFormatter {
         && !applied.isEmpty()
         && applied.stream().allMatch(PlanFormatter::isPlain)) {
       lines.add(summary);
-      applied.forEach(result -> warnings(result.plan().warnings()).forEach(lines::add));
+      applied.forEach(result -> lines.addAll(result.outcome().orElseThrow().warningLines()));
     } else {
       for (var result : applied.isEmpty() ? results : applied) {
         lines.addAll(outcome(result.plan(), result.outcome().orElseThrow()));

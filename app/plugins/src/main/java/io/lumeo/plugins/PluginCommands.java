@@ -8,6 +8,7 @@ import io.lumeo.cli.CliHostOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.SubcommandDefinition;
+import io.lumeo.filesystem.FileSystemType;
 import io.lumeo.grpc.GrpcServer;
 import io.lumeo.http.HttpLimits;
 import io.lumeo.http.HttpServer;
@@ -17,8 +18,8 @@ import io.lumeo.plugins.docker.DockerVolumePlugin;
 import io.lumeo.service.UserInteraction;
 import io.lumeo.service.local.DaemonRunnerService;
 import io.lumeo.service.local.LocalServiceContext;
+import io.lumeo.service.mount.AttachmentRecoveryJob;
 import io.lumeo.service.mount.AttachmentService;
-import io.lumeo.service.mount.FileSystemType;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -32,8 +33,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -96,13 +95,13 @@ public final class PluginCommands {
       var context = new LocalServiceContext(session.environment(), system.selector(), unattended);
       var attachments = new AttachmentService(context, gateway);
       var socket = socket().toAbsolutePath();
-      attachments.recover();
+      AttachmentService.requireRoot();
       prepare(socket);
-      try (var _ = start(socket, attachments);
-          var recovery = Executors.newSingleThreadScheduledExecutor()) {
+      try (var _ = AttachmentRecoveryJob.start();
+          var _ = start(socket, attachments)) {
         Files.setPosixFilePermissions(
             socket, PosixFilePermissions.fromString(TrustedDirectory.PRIVATE));
-        var _ = recovery.scheduleWithFixedDelay(() -> recover(attachments), 5, 5, TimeUnit.SECONDS);
+
         session.stop().arm();
         session.console().print("listening on %s%n".formatted(socket));
         DaemonRunnerService.reportListening(socket);
@@ -110,14 +109,6 @@ public final class PluginCommands {
       }
 
       return ExitCode.OK.code();
-    }
-
-    private void recover(AttachmentService attachments) {
-      try {
-        attachments.recover();
-      } catch (IOException e) {
-        session.console().warn("cannot check the attachments: " + e.getMessage());
-      }
     }
 
     /// Creates a socket's directory, and deletes the socket of an earlier process.
@@ -288,7 +279,9 @@ public final class PluginCommands {
     @Override
     AutoCloseable start(Path socket, AttachmentService attachments)
         throws StorageSystemException, IOException {
-      var defaults = new ContainerdSnapshotter.BaseLayerSpec(pool, size.bytes(), fileSystem);
+      var defaults =
+          new ContainerdSnapshotter.BaseLayerSpec(
+              pool, Math.max(size.bytes(), fileSystem.minimumBytes()), fileSystem);
       var snapshotter = ContainerdSnapshotter.open(attachments, root.toAbsolutePath(), defaults);
       return GrpcServer.start(socket, List.of(snapshotter.service()));
     }

@@ -12,6 +12,7 @@ import io.lumeo.service.StopSignal;
 import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.local.ProcessEnvironment;
+import io.lumeo.service.mount.AttachmentRecoveryJob;
 import io.lumeo.thin.volume.PoolFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -57,6 +58,7 @@ final class ServeCommand implements Callable<Integer> {
             Optional.of(
                 ServerAgentRuntime.open(file.path(), read, environment, pool).allowRemoteAccess());
     try (var server = start(read.server(), read.state(), operations);
+        var _ = AttachmentRecoveryJob.start();
         var _ = HeapTrimmer.start(LumeoServer.HEAP_CHECK_INTERVAL)) {
       stop.arm(); // a signal may follow the first output immediately
       server.warnings().forEach(console::warn);

@@ -11,6 +11,7 @@ import io.lumeo.cli.pools.PoolFormatOptions;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.local.PoolDirectoryLocator;
 import io.lumeo.service.local.ProcessEnvironment;
+import io.lumeo.service.mount.AttachmentRecoveryJob;
 import io.lumeo.thin.volume.PoolFiles;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -75,6 +76,7 @@ final class UpCommand implements Callable<Integer> {
     PoolDirectoryLocator.rejectCluster(directory);
     try (var log = verbose ? null : ServerLogFile.begin(directory);
         var server = LumeoServer.start(options(), this::openOperations);
+        var _ = AttachmentRecoveryJob.start();
         var _ = HeapTrimmer.start(LumeoServer.HEAP_CHECK_INTERVAL)) {
       stop.arm(); // a signal may follow the first output immediately
       if (log != null) {

@@ -25,14 +25,14 @@ record CryptsetupValidator(CommandRunner commands, Path devices) {
       return true;
     }
     for (var argument : command.arguments()) {
-      if (argument.startsWith("/dev/") && !isLvmVolume(Path.of(argument))) {
+      if (argument.startsWith("/dev/") && !isLvmVolume(devices, Path.of(argument))) {
         return false;
       }
     }
     return !command.arguments().contains("luksFormat") || isBlank(command.arguments().getLast());
   }
 
-  private boolean isLvmVolume(Path device) throws IOException {
+  static boolean isLvmVolume(Path devices, Path device) throws IOException {
     if (!Files.exists(device)) {
       return false;
     }

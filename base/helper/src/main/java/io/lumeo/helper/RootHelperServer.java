@@ -129,6 +129,7 @@ public final class RootHelperServer implements AutoCloseable {
     try {
       if (!CommandAllowlist.allows(command)
           || !usesOnlyBlockDevices(command)
+          || !FreezeValidator.allows(command)
           || !CryptsetupValidator.of(commands).allows(command)) {
         LOG.log(Level.WARNING, "refused a command that is not on the allowlist: {0}", command);
         throw new HostCommandException.NotStarted(

@@ -1,6 +1,9 @@
 package io.lumeo.ceph;
 
 import io.lumeo.commands.HostCommand;
+import io.lumeo.common.json.InvalidJsonException;
+import io.lumeo.filesystem.MountEntry;
+import io.lumeo.filesystem.MountTable;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageSystemException;
@@ -16,17 +19,6 @@ import org.jspecify.annotations.Nullable;
 /// @param fileSystem the file system mounted directly from the device, or null
 /// @param imageId empty if unknown
 record RbdDeviceMapping(String device, @Nullable FileSystemInfo fileSystem, String imageId) {
-  private static final HostCommand MOUNTS =
-      HostCommand.of(
-          "findmnt",
-          "--json",
-          "--list",
-          "--bytes",
-          "--nofsroot",
-          "--output",
-          "SOURCE,TARGET,FSTYPE,UUID,SIZE,USED",
-          "--types",
-          "ext2,ext3,ext4,xfs,btrfs");
 
   /// Returns the mapping of a volume. A device keeps the name that it was mapped by, which may now
   /// belong to another image.
@@ -48,9 +40,8 @@ record RbdDeviceMapping(String device, @Nullable FileSystemInfo fileSystem, Stri
     if (served.succeeded()) { // it fails where rbd-nbd is not installed, which then maps nothing
       rows.addAll(CephJsonValue.parse("rbd", served.stdout()).elements());
     }
-    // It fails if nothing of those types is mounted.
-    var mounts = rows.isEmpty() ? "" : client.run(MOUNTS).stdout();
-    var fileSystems = fileSystems(CephJsonValue.parse("findmnt", mounts));
+    // It fails if nothing is mounted.
+    var mounts = parse(rows.isEmpty() ? "" : client.run(MountTable.COMMAND).stdout());
     var mappings = new HashMap<String, RbdDeviceMapping>();
     for (var row : rows) {
       var device = row.at("device").text();
@@ -59,7 +50,9 @@ record RbdDeviceMapping(String device, @Nullable FileSystemInfo fileSystem, Stri
         mappings.put(
             spec(row),
             new RbdDeviceMapping(
-                device, fileSystems.get(device), ids.isEmpty() ? "" : ids.getLast()));
+                device,
+                fileSystem(mounts.of("none", List.of(device))),
+                ids.isEmpty() ? "" : ids.getLast()));
       }
     }
     return mappings;
@@ -86,20 +79,31 @@ record RbdDeviceMapping(String device, @Nullable FileSystemInfo fileSystem, Stri
         + (snapshot.isEmpty() || snapshot.equals("-") ? "" : "@" + snapshot);
   }
 
-  private static Map<String, FileSystemInfo> fileSystems(CephJsonValue mounts)
-      throws StorageSystemException {
-    var found = new HashMap<String, FileSystemInfo>();
-    for (var mount : mounts.at("filesystems").elements()) {
-      var usage =
-          mount.at("size").isPresent()
-              ? new SpaceUsage(mount.at("size").asLong(), mount.at("used").asLong())
-              : null;
-      var uuid = mount.at("uuid").isPresent() ? mount.at("uuid").text() : null;
-      found.putIfAbsent(
-          mount.at("source").text(),
-          new FileSystemInfo(mount.at("fstype").text(), uuid, mount.at("target").text(), usage));
+  private static MountTable parse(String output) throws StorageSystemException {
+    try {
+      return MountTable.parse(output);
+    } catch (InvalidJsonException e) {
+      throw new StorageSystemException.CommandFailed(String.valueOf(e.getMessage()), e);
     }
-    return found;
+  }
+
+  private static @Nullable FileSystemInfo fileSystem(List<MountEntry> mounts) {
+    if (mounts.isEmpty()) {
+      return null;
+    }
+    var first = mounts.getFirst();
+    var used = first.usedBytes();
+    var available = first.availableBytes();
+    var failure = first.failure().orElse(null);
+    return new FileSystemInfo(
+        first.type(),
+        null,
+        first.target(),
+        used == null || available == null ? null : new SpaceUsage(used + available, used),
+        null,
+        mounts.stream().map(MountEntry::target).toList(),
+        FileSystemInfo.MountState.of(first.readOnly(), failure),
+        failure);
   }
 
   Optional<String> mountPoint() {

@@ -1,6 +1,7 @@
 package io.lumeo.ceph;
 
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.filesystem.FileSystemCommands;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.plan.Change;
@@ -73,12 +74,7 @@ record RbdResizePlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
       return List.of();
     }
     var mountPoint = mapping.mountPoint().orElseThrow();
-    return switch (mounted.type()) {
-      case "ext3", "ext4" -> List.of("resize2fs", mapping.device());
-      case "xfs" -> List.of("xfs_growfs", "-d", mountPoint);
-      case "btrfs" -> List.of("btrfs", "filesystem", "resize", "max", mountPoint);
-      default -> List.of();
-    };
+    return FileSystemCommands.grow(mounted.type(), mapping.device(), mountPoint);
   }
 
   void shrink(Change.ShrinkVolume change) throws StorageSystemException {
@@ -158,7 +154,7 @@ record RbdResizePlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
           CephPlanStep.Action.REPEATABLE,
           volume,
           "",
-          List.of("fstrim", mountPoint.get()));
+          FileSystemCommands.trim(mountPoint.get()));
     } else {
       probe.checkNotInUse(volume);
       builder.step(

@@ -229,7 +229,7 @@ class CephPlansTest {
   @ValueSource(
       strings = {
         "ext4 resize2fs /dev/db",
-        "xfs xfs_growfs -d /mnt/db",
+        "xfs xfs_growfs /mnt/db",
         "btrfs btrfs filesystem resize max /mnt/db"
       })
   void aMountedFileSystemGrowsWithItsImageAndIsTrimmed(String row) throws StorageSystemException {
@@ -241,7 +241,7 @@ class CephPlansTest {
     ceph.apply(new Change.ExtendVolume(db, 2 * SIZE, FileSystemResize.GROW_IF_DETECTED));
     ceph.apply(new Change.Trim(db));
 
-    assertThat(ran).containsSubsequence(fields[1], "fstrim /mnt/db");
+    assertThat(ran).containsSubsequence(fields[1], "fstrim -v /mnt/db");
     assertThat(ceph.system().plan(new Change.GrowFileSystem(db)).steps()).hasSize(1);
     assertThat(ceph.volume(db).fileSystem())
         .isEqualTo(new FileSystemInfo(fields[0], null, "/mnt/db", new SpaceUsage(1000, 400)));

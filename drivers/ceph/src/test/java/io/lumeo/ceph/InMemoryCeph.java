@@ -247,8 +247,8 @@ final class InMemoryCeph implements CommandRunner {
                           "/mnt/" + it.getKey(),
                           "fstype",
                           it.getValue(),
-                          "size",
-                          1000,
+                          "avail",
+                          600,
                           "used",
                           400))
                   .toList());

@@ -162,8 +162,8 @@ final class PoolPlanner {
 
   private static Unsupported fileSystemResizeUnsupported() {
     return new Unsupported(
-        "a Lumeo pool cannot resize file systems; extend only the volume, then grow the"
-            + " file system where it is mounted");
+        "the volume is not mounted on this host; mount it, or extend only the volume and grow"
+            + " the file system where it is mounted");
   }
 
   // --- creation

@@ -1,12 +1,12 @@
 package io.lumeo.nbd;
 
 import java.util.Optional;
+import java.util.regex.Pattern;
+
 /// Identifies the content behind an export across connections and server restarts.
 ///
 /// @param uuid the volume's
 /// @param generation changes whenever the content is replaced, as by a rollback; at least 0
-import java.util.regex.Pattern;
-
 public record NbdContentId(String uuid, long generation) {
   private static final Pattern TEXT = Pattern.compile("([\\w.-]{1,128})/(\\d{1,18})");
 

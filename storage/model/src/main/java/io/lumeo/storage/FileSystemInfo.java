@@ -36,7 +36,14 @@ public record FileSystemInfo(
     /// I/O waits for the volume's server, and continues when that is back.
     WAITING,
     /// I/O fails until it is mounted again.
-    FAILED
+    FAILED;
+
+    /// The state of a mounted file system whose storage is reachable.
+    ///
+    /// @param failure why it has stopped working, or null
+    public static MountState of(boolean readOnly, @Nullable String failure) {
+      return failure != null ? FAILED : readOnly ? READ_ONLY : READ_WRITE;
+    }
   }
 
   /// A file system that is unmounted, or mounted writable in one place.

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// The address that `volume mount` and `volume umount` take.
+/// The address that `volume mount` and `volume attach` take.
 final class MountSourceOptions {
 
   @Parameters(

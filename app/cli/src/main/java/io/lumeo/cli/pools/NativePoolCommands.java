@@ -5,7 +5,6 @@ import io.lumeo.cli.SubcommandDefinition;
 import java.util.List;
 
 /// The `pool` and `volume` subcommands that apply only to Lumeo's own pools.
-
 public final class NativePoolCommands {
   private NativePoolCommands() {}
 
@@ -42,11 +41,19 @@ public final class NativePoolCommands {
             () -> new PoolRestoreCommand(session)),
         new SubcommandDefinition(
             "volume mount",
-            "Mount a volume of a running pool or cluster; requires root.",
+            "Mount a volume, now or also at boot; requires root.",
             () -> new VolumeMountCommand(session)),
         new SubcommandDefinition(
             "volume umount",
             "Unmount a volume and detach its device.",
+            () -> new VolumeUmountCommand(session)),
+        new SubcommandDefinition(
+            "volume attach",
+            "Attach a volume as a block device; requires root.",
+            () -> new VolumeAttachCommand(session)),
+        new SubcommandDefinition(
+            "volume detach",
+            "Detach the block device of a volume.",
             () -> new VolumeUmountCommand(session)),
         new SubcommandDefinition(
             "snapshot mount",

@@ -1,12 +1,16 @@
 package io.lumeo.cli.pools;
 
 import io.lumeo.cli.CliSession;
+import io.lumeo.cli.DurationConverter;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.service.mount.FileSystemType;
+import io.lumeo.filesystem.FileSystemType;
 import io.lumeo.service.mount.MountService;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -15,11 +19,11 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /// `lumeo volume mount`: mounts a volume on this host.
-
 @Command(
     name = "mount",
     description = {
       "--fs formats the volume only if it is blank. Snapshots are mounted read-only.",
+      "A writable file system is checked first, and grown to fill its volume. A failed mount is replaced.",
       "Mounts are nosuid and nodev. Mounting from another user's pool requires confirmation."
     })
 final class VolumeMountCommand implements Callable<Integer> {
@@ -57,6 +61,25 @@ final class VolumeMountCommand implements Callable<Integer> {
       description = "Honor device files. Anyone who can write the volume can then open any disk.")
   private boolean dev;
 
+  @Option(
+      names = "--options",
+      paramLabel = "OPTION",
+      split = ",",
+      description = "Further mount options, such as noatime,discard.")
+  private List<String> mountOptions = new ArrayList<>();
+
+  @Option(
+      names = "--persistent",
+      description = "Also mount it at every boot, by a line in /etc/fstab.")
+  private boolean persistent;
+
+  @Option(
+      names = "--wait",
+      paramLabel = "DURATION",
+      converter = DurationConverter.class,
+      description = "Wait this long for the volume's server to start.")
+  private Duration timeout = Duration.ZERO;
+
   VolumeMountCommand(CliSession session) {
     this.session = session;
     this.change = new PoolCommandOptions.WithConfirmation(session.environment().variables());
@@ -68,7 +91,17 @@ final class VolumeMountCommand implements Callable<Integer> {
     var context =
         session.context(
             change.selector(address.configuration), change.output, change.dryRun, change.yes);
-    var options = new MountService.MountOptions(mountPoint, fileSystem, readOnly, suid, dev);
+    var flags = new ArrayList<>(mountOptions);
+    if (readOnly) {
+      flags.add("ro");
+    }
+    if (suid) {
+      flags.add("suid");
+    }
+    if (dev) {
+      flags.add("dev");
+    }
+    var options = new MountService.MountOptions(mountPoint, fileSystem, flags, persistent, timeout);
     var mounted = new MountService(context).mount(address.address, options);
     var name = mounted.name();
     var printer = change.output.to(session.console());
@@ -84,7 +117,9 @@ final class VolumeMountCommand implements Callable<Integer> {
             ? name + change.directoryOption()
             : address.address.quoted();
     printer.done(
-        "'%s' is mounted at %s; undo it with 'lumeo volume umount %s'"
+        (persistent
+                ? "'%s' is mounted at %s, also at boot; undo it with 'lumeo volume umount %s --persistent'"
+                : "'%s' is mounted at %s; undo it with 'lumeo volume umount %s'")
             .formatted(name, mountPoint, undo),
         mounted.mount());
 

@@ -1,24 +1,38 @@
 package io.lumeo.cli.pools;
 
+import io.lumeo.cli.CliConfigurationOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.service.mount.MountService;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
-/// `lumeo volume umount`: undoes `volume mount`.
-
-@Command(name = "umount")
+/// `lumeo volume umount` and `detach`: end any attachment of a volume.
+@Command(
+    name = "umount",
+    description = "Also releases a volume that a crashed container engine has left mounted.")
 final class VolumeUmountCommand implements Callable<Integer> {
   private final CliSession session;
 
   @Mixin private PoolCommandOptions.WithDryRun change;
 
-  @Mixin private MountSourceOptions address;
+  @Parameters(
+      paramLabel = "NAME",
+      description = "A mount point, a device, or [SYSTEM:]VOLUME[@SNAPSHOT].")
+  private String target = "";
+
+  @Option(names = "--config", paramLabel = "FILE", description = CliConfigurationOptions.FILE)
+  private @Nullable Path configuration;
+
+  @Option(names = "--persistent", description = "Also remove its line from /etc/fstab.")
+  private boolean persistent;
 
   @Option(
       names = "--force",
@@ -28,22 +42,30 @@ final class VolumeUmountCommand implements Callable<Integer> {
   VolumeUmountCommand(CliSession session) {
     this.session = session;
     this.change = new PoolCommandOptions.WithDryRun(session.environment().variables());
-    this.address = new MountSourceOptions();
   }
 
   @Override
   public Integer call() throws StorageSystemException, IOException {
     var context =
-        session.context(
-            change.selector(address.configuration), change.output, change.dryRun, false);
-    var mount = new MountService(context).unmount(address.address, force);
+        session.context(change.selector(configuration), change.output, change.dryRun, false);
+    var mount = new MountService(context).unmount(target, force, persistent);
     var printer = change.output.to(session.console());
+    var name = mount.displayName();
+    boolean isDevice = mount.mountPoint() == null;
     if (change.dryRun) {
       return printer.dryRun(
-          "unmount '%s' from %s".formatted(mount.displayName(), mount.mountPoint()));
+          isDevice
+              ? "detach '%s' from %s".formatted(name, mount.device())
+              : "unmount '%s' from %s".formatted(name, mount.mountPoint()));
     }
+    var done =
+        isDevice
+            ? "'%s' is no longer attached as %s".formatted(name, mount.device())
+            : "'%s' is no longer mounted at %s".formatted(name, mount.mountPoint());
     printer.done(
-        "'%s' is no longer mounted at %s".formatted(mount.displayName(), mount.mountPoint()),
+        mount.persistent()
+            ? done + "; it is mounted again at boot, unless you repeat this with --persistent"
+            : done,
         mount);
     return ExitCode.OK.code();
   }

@@ -34,7 +34,6 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /// `lumeo volume`: creates, lists, changes and deletes volumes.
-
 @Command(name = "volume", synopsisSubcommandLabel = "COMMAND")
 final class VolumeCommands {
   private static final String FORMAT = "Image format: raw or qcow2. Default: the file's extension.";
@@ -345,8 +344,7 @@ final class VolumeCommands {
       name = "resize",
       description = {
         "Grow or shrink a volume.",
-        "On LVM and Ceph, a detected ext4 or XFS file system grows with the volume. On other systems, unmount and"
-            + " mount the volume, then run resize2fs or xfs_growfs.",
+        "A mounted ext4 or XFS file system grows with the volume, and an unmounted one at its next mount.",
         "Shrinking discards data"
             + " and requires confirmation. The aliases grow and extend imply --no-shrink."
       })

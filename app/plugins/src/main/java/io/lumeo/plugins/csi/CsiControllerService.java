@@ -7,6 +7,7 @@ import com.google.protobuf.Empty;
 import io.grpc.Status.Code;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.filesystem.FileSystemType;
 import io.lumeo.grpc.GrpcService;
 import io.lumeo.grpc.generated.Csi;
 import io.lumeo.service.cluster.ClusterService;
@@ -167,6 +168,9 @@ record CsiControllerService(CsiDriver driver) {
           Code.OUT_OF_RANGE,
           "the source has %d bytes; request at least that size".formatted(source.sizeBytes()));
     }
+    if (source == null) {
+      sizeBytes = Math.max(sizeBytes, minimumBytes(request));
+    }
     var tags = new ArrayList<>(identity);
     tags.addAll(
         List.of(
@@ -190,6 +194,24 @@ record CsiControllerService(CsiDriver driver) {
           "the pool rounds the size up to %d bytes; raise the limit".formatted(volume.sizeBytes()));
     }
     return volume;
+  }
+
+  /// The smallest volume on which the requested file systems can be created.
+  private static long minimumBytes(Csi.CreateVolumeRequest request) throws IOException {
+    long bytes = 0;
+    for (var capability : request.getVolumeCapabilitiesList()) {
+      if (capability.hasMount()) {
+        bytes =
+            Math.max(
+                bytes,
+                FileSystemType.namedOrDefault(capability.getMount().getFsType()).minimumBytes());
+      }
+    }
+    if (exceeds(bytes, request.getCapacityRange())) {
+      throw error(
+          Code.OUT_OF_RANGE, "the file system needs %d bytes; raise the limit".formatted(bytes));
+    }
+    return bytes;
   }
 
   /// Grows a volume within the overcommit limit of its storage class, if it has one.

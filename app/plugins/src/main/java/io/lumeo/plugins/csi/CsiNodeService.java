@@ -5,10 +5,10 @@ import static io.lumeo.plugins.csi.CsiDriver.require;
 
 import com.google.protobuf.Empty;
 import io.grpc.Status.Code;
+import io.lumeo.filesystem.FileSystemType;
 import io.lumeo.grpc.GrpcService;
 import io.lumeo.grpc.generated.Csi;
 import io.lumeo.service.mount.AttachmentService;
-import io.lumeo.service.mount.FileSystemType;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -97,8 +97,7 @@ record CsiNodeService(CsiDriver driver) {
           ensureStaged(id, path("staging_target_path", request.getStagingTargetPath()), capability);
       if (mode == Csi.AccessMode.SINGLE_NODE_SINGLE_WRITER
           && driver.attachments.status(id, target).isEmpty()
-          && driver.attachments.mountPoints(id).stream()
-              .anyMatch(other -> !isSameDirectory(other, source))) {
+          && driver.attachments.isMountedElsewhere(id, source)) {
         throw error(
             Code.FAILED_PRECONDITION,
             "volume %s allows one writer, and is already published".formatted(id));
@@ -106,12 +105,6 @@ record CsiNodeService(CsiDriver driver) {
       driver.attachments.bind(
           id, source, target, readOnly, capability.getMount().getMountFlagsList());
     }
-  }
-
-  /// Mount propagation also shows a mount below each bind mount of one of its ancestors.
-  private static boolean isSameDirectory(Path mountPoint, Path staging) {
-    return mountPoint.endsWith(
-        staging.subpath(Math.max(0, staging.getNameCount() - 2), staging.getNameCount()));
   }
 
   private void unpublish(Csi.NodePathRequest request) throws IOException {

@@ -6,11 +6,12 @@ import io.lumeo.cli.ByteSize;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.filesystem.FileSystemType;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.HttpServer;
 import io.lumeo.http.HttpServerRequest;
 import io.lumeo.service.mount.AttachmentService;
-import io.lumeo.service.mount.FileSystemType;
+import io.lumeo.service.mount.StorageWaiter;
 import io.lumeo.service.volume.ProvisioningService;
 import io.lumeo.service.volume.ProvisioningService.ProvisioningSpec;
 import io.lumeo.storage.StorageSystemException;
@@ -22,6 +23,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +43,12 @@ public final class DockerVolumePlugin implements HttpServer.Handler {
   private static final String FILE_SYSTEM_TAG = "lumeo.docker.fs=";
   private static final long DEFAULT_BYTES = 10L << 30;
   private static final int MAX_STATE_BYTES = 1 << 20;
+
+  /// At boot, Docker tries only once to start a container. It waits two minutes for a mount, and
+  /// one for other calls.
+  private static final Duration MOUNT_TIMEOUT = Duration.ofSeconds(100);
+
+  private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(40);
 
   private final AttachmentService attachments;
   private final ProvisioningService storage;
@@ -94,11 +102,13 @@ public final class DockerVolumePlugin implements HttpServer.Handler {
       case "/VolumeDriver.Capabilities" -> Map.of("Capabilities", Map.of("Scope", "local"));
       case "/VolumeDriver.List" ->
           Map.of("Volumes", volumes().map(it -> Map.of("Name", it.name())).toList());
-      case "/VolumeDriver.Get" -> Map.of("Volume", describe(volume(name)));
+      case "/VolumeDriver.Get" ->
+          Map.of("Volume", describe(StorageWaiter.await(LOOKUP_TIMEOUT, () -> volume(name))));
       case "/VolumeDriver.Path" -> Map.of("Mountpoint", activeMountPoint(volume(name)));
       case "/VolumeDriver.Create" -> create(name, options(arguments));
       case "/VolumeDriver.Remove" -> remove(name);
-      case "/VolumeDriver.Mount" -> mount(volume(name), id);
+      case "/VolumeDriver.Mount" ->
+          StorageWaiter.await(MOUNT_TIMEOUT, () -> mount(volume(name), id));
       case "/VolumeDriver.Unmount" -> unmount(name, id);
       default ->
           throw new StorageException.Unsupported(call + " is not a call of a volume plug-in");
@@ -126,6 +136,9 @@ public final class DockerVolumePlugin implements HttpServer.Handler {
       throw new StorageException.InvalidArgument(
           "%s has %s; omit 'size', or request at least that"
               .formatted(from, HumanFormat.flooredBytes(source.sizeBytes())));
+    }
+    if (source == null) {
+      sizeBytes = Math.max(sizeBytes, FileSystemType.namedOrDefault(type).minimumBytes());
     }
     var existing = find(name);
     if (existing.isEmpty()) {

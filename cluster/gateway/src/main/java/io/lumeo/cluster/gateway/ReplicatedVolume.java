@@ -28,7 +28,6 @@ import org.jspecify.annotations.Nullable;
 /// and leaves the rest.
 ///
 /// Thread-safe; must not be called on the gateway's loop.
-
 public final class ReplicatedVolume implements BlockDevice {
   private final MigratableVolume volume;
   private final ExtentGeometry geometry;

@@ -69,8 +69,8 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
 
   private static Unsupported fileSystemResizeUnsupported() {
     return new Unsupported(
-        "a cluster cannot resize file systems; extend only the volume, then grow the file"
-            + " system where it is mounted");
+        "the volume is not mounted on this host; mount it, or extend only the volume and grow"
+            + " the file system where it is mounted");
   }
 
   private ClusterPlanBuilder extend(Change.ExtendVolume change) throws StorageSystemException {

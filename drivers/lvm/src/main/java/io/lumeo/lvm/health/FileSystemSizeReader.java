@@ -1,6 +1,7 @@
 package io.lumeo.lvm.health;
 
 import io.lumeo.commands.HostCommand;
+import io.lumeo.filesystem.FileSystemSuperblock;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.inventory.BlkidResult;
 import io.lumeo.storage.StorageSystemException;
@@ -100,7 +101,7 @@ public final class FileSystemSizeReader {
     var devices = onDevices.stream().map(SizeQuery::path).distinct().toList();
     var superblocks = new HashMap<String, FileSystemSuperblock>();
     for (var batch : BlkidResult.batches(devices)) {
-      superblocks.putAll(FileSystemSuperblock.read(host, batch));
+      superblocks.putAll(SuperblockReader.read(host, batch));
     }
     var sizes = new HashMap<SizeQuery, Long>();
     for (var query : onDevices) {

@@ -2,6 +2,7 @@ package io.lumeo.lvm.inspection;
 
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.filesystem.FileSystemCommands;
 import io.lumeo.filesystem.MountSandbox;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.inventory.BlkidResult;
@@ -46,7 +47,7 @@ public record DiskContentType(
   }
 
   boolean isExt() {
-    return type.matches("ext[234]");
+    return FileSystemCommands.isExt(type);
   }
 
   boolean isXfs() {

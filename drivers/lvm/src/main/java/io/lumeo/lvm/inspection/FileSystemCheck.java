@@ -3,6 +3,7 @@ package io.lumeo.lvm.inspection;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.filesystem.FileSystemCommands;
 import io.lumeo.filesystem.MountSandbox;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.inspection.PrivateMount.MountFailedException;
@@ -11,7 +12,6 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.SnapshotInspectionReport.CheckOutcome;
 import io.lumeo.storage.content.SnapshotInspectionReport.Verdict;
 import java.time.Duration;
-import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -85,7 +85,7 @@ record FileSystemCheck(
   }
 
   private CommandResult runChecker() throws StorageSystemException {
-    var program = List.of(checker(), content.isXfs() ? "-n" : "-fn", content.path());
+    var program = FileSystemCommands.check(content.type(), content.path());
     try {
       return host.run(
           content.command(program).withTimeout(progress.timeLimit(LvmPlanStep.LONG_TIMEOUT)));

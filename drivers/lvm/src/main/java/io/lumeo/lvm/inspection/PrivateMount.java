@@ -4,6 +4,7 @@ import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.filesystem.FileSystemCommands;
 import io.lumeo.filesystem.MountSandbox;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.storage.StorageSystemException;
@@ -17,10 +18,6 @@ import org.jspecify.annotations.Nullable;
 
 /// A mount point for private mounts. Each program gets its own mount, which ends with it: see
 /// [MountSandbox].
-///
-/// Read-only devices are mounted without log replay (`noload`, `norecovery`). XFS gets `nouuid`, as
-/// its origin is mounted too. Ext gets `errors=remount-ro`, as its superblock could otherwise make
-/// the host panic.
 public final class PrivateMount implements AutoCloseable {
   private static final String SAFE_OPTIONS = "nosuid,nodev,noexec";
   private static final String NO_SYMLINK_OPTIONS = SAFE_OPTIONS + ",nosymfollow";
@@ -81,11 +78,9 @@ public final class PrivateMount implements AutoCloseable {
   }
 
   private String options(DiskContentType content) throws StorageSystemException {
-    var options = safestOptions() + (content.isExt() ? ",errors=remount-ro" : ",nouuid");
-    if (content.writable() || content.type().equals("ext2")) { // which has no log
-      return options;
-    }
-    return options + (content.isExt() ? ",noload" : ",norecovery");
+    return safestOptions()
+        + ","
+        + String.join(",", FileSystemCommands.mountOptions(content.type(), content.writable()));
   }
 
   /// Old hosts lack `nosymfollow`. There [SnapshotFileReader] alone keeps paths inside.

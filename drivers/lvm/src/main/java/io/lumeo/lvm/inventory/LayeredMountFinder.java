@@ -3,6 +3,7 @@ package io.lumeo.lvm.inventory;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
+import io.lumeo.filesystem.MountEntry;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.storage.StorageSystemException;
@@ -38,7 +39,7 @@ public record LayeredMountFinder(HostCommandRunner host) {
     if (devices.isEmpty()) {
       return List.of();
     }
-    var table = MountTable.read(host);
+    var table = MountTableReader.read(host);
     return devices.stream()
         .flatMap(device ->
             table.of(device.number(), List.of(device.path())).stream()

@@ -91,6 +91,7 @@ public record LvmHostState(
   /// @param availableBytes what an ordinary user may still write; null unless it is mounted
   /// @param mountPoints where it is mounted in the host's own namespace, shortest first
   /// @param mountedReadOnly whether the first of them is read-only
+  /// @param failure why the mounted file system has stopped working, or null
   /// @param ambivalent whether the probe saw signatures of several types
   /// @param unlocked the dm-crypt mapping; null if the volume is locked or not encrypted
   public record VolumeContent(
@@ -102,6 +103,7 @@ public record LvmHostState(
       @Nullable Long availableBytes,
       List<String> mountPoints,
       boolean mountedReadOnly,
+      @Nullable String failure,
       boolean ambivalent,
       @Nullable CryptMapping unlocked) {
 

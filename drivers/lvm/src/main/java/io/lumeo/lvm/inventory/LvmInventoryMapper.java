@@ -250,7 +250,12 @@ public record LvmInventoryMapper(LvmHostState state) {
         content.uuid().isEmpty() ? null : content.uuid(),
         content.mounted() ? content.mountPoints().getFirst() : null,
         usage(content),
-        content.unlocked() == null ? null : content.unlocked().path());
+        content.unlocked() == null ? null : content.unlocked().path(),
+        content.mountPoints(),
+        content.mounted()
+            ? FileSystemInfo.MountState.of(content.mountedReadOnly(), content.failure())
+            : FileSystemInfo.MountState.UNMOUNTED,
+        content.failure());
   }
 
   /// As in `df`: blocks reserved for root are neither used nor available.

@@ -2,6 +2,7 @@ package io.lumeo.lvm.inventory;
 
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
+import io.lumeo.filesystem.MountTable;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.health.BootReferenceFinder;
 import io.lumeo.lvm.inventory.LvmHostState.VolumeContent;

@@ -1,6 +1,7 @@
 package io.lumeo.lvm.inventory;
 
 import io.lumeo.commands.HostCommand;
+import io.lumeo.filesystem.MountEntry;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.health.FileSystemSizeReader;
 import io.lumeo.lvm.health.FileSystemSizeReader.SizeQuery;
@@ -60,7 +61,7 @@ public record VolumeContentReader(HostCommandRunner host) {
     if (volumes.isEmpty()) {
       return Map.of();
     }
-    var table = MountTable.read(host);
+    var table = MountTableReader.read(host);
     var mounts = new LinkedHashMap<String, List<MountEntry>>();
     for (var volume : volumes) {
       var device = device(volume);
@@ -165,7 +166,8 @@ public record VolumeContentReader(HostCommandRunner host) {
               .formatted(device, host.host()));
     }
     var probe = BlkidResult.probe(host, device);
-    var seen = new ProbedDevice(device, probe, MountTable.read(host).of("", List.of(device)), null);
+    var seen =
+        new ProbedDevice(device, probe, MountTableReader.read(host).of("", List.of(device)), null);
     return seen.content(Map.of());
   }
 
@@ -218,6 +220,7 @@ public record VolumeContentReader(HostCommandRunner host) {
           mount == null ? null : mount.availableBytes(),
           mounts.stream().map(MountEntry::target).distinct().toList(),
           mount != null && mount.readOnly(),
+          mount == null ? null : mount.failure().orElse(null),
           probe.ambivalent(),
           unlocked);
     }

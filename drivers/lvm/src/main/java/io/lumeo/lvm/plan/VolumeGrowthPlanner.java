@@ -1,6 +1,7 @@
 package io.lumeo.lvm.plan;
 
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.filesystem.FileSystemCommands;
 import io.lumeo.lvm.LvmCommandBuilder;
 import io.lumeo.lvm.inventory.LvmHostState.VolumeContent;
 import io.lumeo.lvm.report.LogicalVolumeRow;
@@ -211,8 +212,6 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     return content.type().isEmpty() ? "unrecognized data" : "a " + content.type();
   }
 
-  /// XFS grows only while mounted, and is named by its mount point: by its device, newer versions
-  /// of xfs_growfs do not find it from inside another mount namespace.
   private List<LvmPlanStep> xfsSteps(LogicalVolumeRow volume, VolumeContent content)
       throws StorageSystemException {
     LvmChangeValidator.requireTool(context.inputs(), "xfs_growfs", "xfsprogs");
@@ -220,7 +219,8 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
       throw new Refused(
           "the XFS on %s can only grow while mounted; mount it first".formatted(volume.fullName()));
     }
-    return List.of(fileSystemStep(volume, List.of("xfs_growfs", content.mountPoints().getFirst())));
+    return List.of(
+        fileSystemStep(volume, FileSystemCommands.growXfs(content.mountPoints().getFirst())));
   }
 
   private List<LvmPlanStep> extSteps(LogicalVolumeRow volume, VolumeContent content)
@@ -228,7 +228,7 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     LvmChangeValidator.requireTool(context.inputs(), "resize2fs", "e2fsprogs");
     var unlocked = content.unlocked();
     var device = unlocked == null ? context.device(volume.name()) : unlocked.path();
-    var growth = fileSystemStep(volume, List.of("resize2fs", device));
+    var growth = fileSystemStep(volume, FileSystemCommands.growExt(device));
     if (content.mounted()) {
       return List.of(growth);
     }
@@ -237,7 +237,7 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     var check =
         LvmPlanStep.harmless(
                 "check the file system on %s".formatted(volume.fullName()),
-                List.of("e2fsck", "-f", "-p", device))
+                FileSystemCommands.repairExt(device, true))
             .withSuccessCodes(0, 1)
             .withTimeout(LvmPlanStep.LONG_TIMEOUT);
     if (unlocked != null) {
@@ -291,7 +291,7 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         .step(
             LvmPlanStep.of(
                     "trim %s".formatted(HumanFormat.sanitize(point)),
-                    List.of("fstrim", "-v", point),
+                    FileSystemCommands.trim(point),
                     new PlanStepCondition.CommandSucceeded())
                 .withTimeout(LvmPlanStep.LONG_TIMEOUT))
         .build();

@@ -27,13 +27,13 @@ class FileSystemSuperblockIT {
     var small = made("small", 8L << 20, "mkfs.ext4", "-q", "-F", "-b", "1024", "-O", "^64bit");
 
     var xfs = made("xfs", 512L << 20, "mkfs.xfs", "-q", "-f");
-    var found = FileSystemSuperblock.read(host, List.of(small, xfs));
+    var found = SuperblockReader.read(host, List.of(small, xfs));
     assertThat(found.get(small).sizeBytes("ext4")).hasValue(8L << 20);
     assertThat(found.get(small).sizeBytes("xfs")).isEmpty();
     assertThat(found.get(xfs).sizeBytes("xfs")).hasValue(512L << 20);
     assertThat(found.get(xfs).sizeBytes("ext4")).isEmpty();
     // One unreadable device invalidates the entire batch.
-    assertThat(FileSystemSuperblock.read(host, List.of(small, small + "-gone", xfs))).isEmpty();
+    assertThat(SuperblockReader.read(host, List.of(small, small + "-gone", xfs))).isEmpty();
   }
 
   private String made(String name, long bytes, String... command) throws Exception {
@@ -60,9 +60,7 @@ class FileSystemSuperblockIT {
         .hasSize(20)
         .allSatisfy((question, span) -> assertThat(span).isEqualTo(8L << 20));
     assertThat(heads.executed()).hasSize(1);
-    assertThat(
-            CommandAllowlist.allows(
-                FileSystemSuperblock.command(List.of("/dev/vg/a", "/dev/vg/b"))))
+    assertThat(CommandAllowlist.allows(SuperblockReader.command(List.of("/dev/vg/a", "/dev/vg/b"))))
         .isTrue();
   }
 }

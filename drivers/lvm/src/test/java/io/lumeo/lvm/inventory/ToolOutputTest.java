@@ -10,6 +10,8 @@ import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.common.json.InvalidJsonException;
+import io.lumeo.filesystem.MountEntry;
+import io.lumeo.filesystem.MountTable;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.health.FileSystemSizeReader;
 import io.lumeo.lvm.health.FileSystemSizeReader.SizeQuery;
@@ -81,11 +83,11 @@ class ToolOutputTest {
 
   @Test
   void acceptsNoMountsButRejectsInvalidJson() throws StorageSystemException {
-    assertThat(MountTable.read(host(_ -> failure(1, ""))).of("8:1", List.of())).isEmpty();
-    assertThatThrownBy(() -> MountTable.read(host(_ -> success("mounted?"))))
+    assertThat(MountTableReader.read(host(_ -> failure(1, ""))).of("8:1", List.of())).isEmpty();
+    assertThatThrownBy(() -> MountTableReader.read(host(_ -> success("mounted?"))))
         .isInstanceOf(StorageSystemException.CommandFailed.class)
         .hasMessageContaining("findmnt");
-    assertThatThrownBy(() -> MountTable.read(host(_ -> failure(2, "bad"))))
+    assertThatThrownBy(() -> MountTableReader.read(host(_ -> failure(2, "bad"))))
         .isInstanceOf(StorageSystemException.CommandFailed.class);
   }
 

@@ -5,12 +5,12 @@ import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.nbd.NbdContentId;
-/// An export that holds no volume open and fails all I/O. A reconnecting client would keep its
-/// requests waiting if the handshake were rejected instead.
 import io.lumeo.nbd.NbdExport;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 
+/// An export that holds no volume open and fails all I/O. A reconnecting client would keep its
+/// requests waiting if the handshake were rejected instead.
 record InaccessibleExport(String name, String description, long sizeBytes)
     implements NbdExport, BlockDevice {
 

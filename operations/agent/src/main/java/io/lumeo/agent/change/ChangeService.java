@@ -5,7 +5,6 @@ import io.lumeo.agent.process.TimeSource;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.ExecutedCommand;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
@@ -363,7 +362,7 @@ public final class ChangeService {
       throw new StorageSystemException.Refused(reason);
     }
     var plan = isInventoryFresh ? system.planFromCachedState(change) : system.plan(change);
-    return verdict instanceof AdmissionCheck.Warned(var reason) ? warned(plan, reason) : plan;
+    return verdict instanceof AdmissionCheck.Warned(var reason) ? plan.withWarning(reason) : plan;
   }
 
   /// Whether a volume was resized between building the change and planning it. A relative resize
@@ -382,11 +381,6 @@ public final class ChangeService {
     }
     var before = seen.volume(uuid).map(Volume::sizeBytes);
     return !before.equals(system.basicInventory().volume(uuid).map(Volume::sizeBytes));
-  }
-
-  private static Plan warned(Plan plan, String reason) {
-    return JsonRecordMapper.with(
-        plan, "warnings", Stream.concat(plan.warnings().stream(), Stream.of(reason)).toList());
   }
 
   private static Stream<String> warnings(Plan plan) {

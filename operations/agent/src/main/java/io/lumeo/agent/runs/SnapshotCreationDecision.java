@@ -236,6 +236,7 @@ sealed interface SnapshotCreationDecision {
       if (store == null) {
         policy.settings().backups().forEach(backups -> tags.add(VolumeTags.hold(backups.id())));
       }
+      policy.settings().domain().ifPresent(_ -> tags.add(VolumeTags.QUIESCED));
       var name = name();
       return new Create(
           new Change.CreateSnapshot(

@@ -11,6 +11,7 @@ import io.lumeo.copies.backup.BackupImage;
 import io.lumeo.copies.backup.BackupListing;
 import io.lumeo.nbd.server.TemporaryNbdServer;
 import io.lumeo.service.local.LocalServiceContext;
+import io.lumeo.service.mount.AttachmentService;
 import io.lumeo.service.mount.TemporaryMount;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
@@ -65,7 +66,7 @@ public record BackupAccessService(
   /// @throws IOException if the backup has no such file system, or it cannot be mounted
   public void mount(String name, Path mountPoint, @Nullable Integer partition, Runnable onReady)
       throws StorageSystemException, IOException {
-    TemporaryMount.requireRoot();
+    AttachmentService.requireRoot();
     withImage(
         name,
         (device, sectorBytes) -> {

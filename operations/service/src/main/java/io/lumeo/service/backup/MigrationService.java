@@ -258,7 +258,7 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
             system.name().equals(endpoints.source().name())
                 ? endpoints.source()
                 : endpoints.target();
-        return ManualChangeChecks.of(context, host, Optional.of(endpoints.configuration()))
+        return ManualChangeChecks.of(context, Optional.of(endpoints.configuration()))
             .check(system, change);
       };
     }

@@ -7,6 +7,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.copies.SectorSizes;
 import io.lumeo.copies.objects.ObjectStores;
 import io.lumeo.service.local.LocalServiceContext;
+import io.lumeo.service.mount.AttachmentService;
 import io.lumeo.service.mount.TemporaryMount;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
 import io.lumeo.service.vm.RangeChannelDevice;
@@ -66,7 +67,7 @@ public record SnapshotDiffService(
   ///   mounted
   public List<FileChange> diff(StorageAddress from, StorageAddress to)
       throws StorageSystemException, IOException {
-    TemporaryMount.requireRoot();
+    AttachmentService.requireRoot();
     context.requester().stop().arm();
     var before = list(from);
     var changes = new ArrayList<FileChange>();

@@ -1,29 +1,24 @@
 package io.lumeo.service.change;
 
-import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.change.AdmissionCheck;
 import io.lumeo.agent.monitoring.OverProvisioningGuard;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.service.ServiceContext;
-import io.lumeo.service.mount.MountedVolumeGuard;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.util.Optional;
 
-/// The admission checks of manual changes: mounted volumes, then the over-provisioning limits.
+/// The admission checks of manual changes: the over-provisioning limits.
 public final class ManualChangeChecks {
   private ManualChangeChecks() {}
 
-  public static AdmissionCheck of(
-      ServiceContext context, ManagedHost host, Optional<Configuration> configuration) {
-    return MountedVolumeGuard.of(
-        host.settings().location().selectingDirectory(),
-        (system, change) ->
-            configuration.isPresent() && OverProvisioningGuard.appliesTo(change)
-                ? checkLimits(context, configuration.get(), system, change)
-                : new AdmissionCheck.Allowed());
+  public static AdmissionCheck of(ServiceContext context, Optional<Configuration> configuration) {
+    return (system, change) ->
+        configuration.isPresent() && OverProvisioningGuard.appliesTo(change)
+            ? checkLimits(context, configuration.get(), system, change)
+            : new AdmissionCheck.Allowed();
   }
 
   private static AdmissionCheck.Verdict checkLimits(

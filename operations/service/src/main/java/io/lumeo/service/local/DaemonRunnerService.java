@@ -7,6 +7,9 @@ import io.lumeo.block.StorageException;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.helper.RootHelperServer;
 import io.lumeo.service.config.ConfigurationFile;
+import io.lumeo.service.mount.AttachmentController;
+import io.lumeo.service.mount.AttachmentHelperServer;
+import io.lumeo.service.mount.AttachmentRecoveryJob;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -46,7 +49,13 @@ public record DaemonRunnerService(LocalServiceContext context) {
       throws IOException, InterruptedException {
     var allowed = new HashSet<>(users);
     allowed.add("root");
-    try (var _ = RootHelperServer.start(socket, LocalCommandRunner.direct(), allowed)) {
+    try (var _ = RootHelperServer.start(socket, LocalCommandRunner.direct(), allowed);
+        var _ =
+            AttachmentHelperServer.start(
+                AttachmentHelperServer.socketBeside(socket),
+                AttachmentController.forThisProcess(),
+                allowed);
+        var _ = AttachmentRecoveryJob.start()) {
       started.run();
       context.requester().stop().arm();
       reportListening(socket);

@@ -23,8 +23,11 @@ import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.service.client.DirectoryPoolStorageSystem;
 import io.lumeo.service.client.NbdOverlayInspector;
 import io.lumeo.service.config.ConfigurationFile;
+import io.lumeo.service.mount.AttachmentAwareStorageSystem;
+import io.lumeo.service.mount.AttachmentController;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.plan.PlanId;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -232,6 +235,17 @@ public final class HostResolver {
   /// @param sudo whether to use `sudo` regardless of the settings
   /// @throws StorageSystemException if the SSH destination or the driver options are invalid
   public ManagedHost setup(HostSettings settings, Path state, boolean sudo)
+      throws StorageSystemException {
+    var host = driver(settings, state, sudo);
+    return host.with(
+        new AttachmentAwareStorageSystem(
+            host.system(),
+            AttachmentController.forThisProcess(),
+            settings.location().selectingDirectory(),
+            () -> PlanId.generate(environment.time().instant(), environment.random())));
+  }
+
+  private ManagedHost driver(HostSettings settings, Path state, boolean sudo)
       throws StorageSystemException {
     var directory = state.toAbsolutePath();
     return switch (settings.location()) {

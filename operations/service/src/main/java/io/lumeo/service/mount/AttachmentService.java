@@ -1,7 +1,14 @@
 package io.lumeo.service.mount;
 
 import io.lumeo.block.DeviceNumber;
+import io.lumeo.block.StorageException;
 import io.lumeo.common.RetryWindow;
+import io.lumeo.filesystem.FileSystemCommands;
+import io.lumeo.filesystem.FileSystemTools;
+import io.lumeo.filesystem.FileSystemType;
+import io.lumeo.filesystem.MountEntry;
+import io.lumeo.filesystem.MountTable;
+import io.lumeo.filesystem.SysfsBlockDevice;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.local.ResolvedStorageSystem;
 import io.lumeo.service.volume.ProvisioningService;
@@ -31,7 +38,8 @@ import org.jspecify.annotations.Nullable;
 ///   the cluster's directory
 public record AttachmentService(LocalServiceContext context, @Nullable Path gateway) {
   private static final DeviceAttacher DEVICES = DeviceAttacher.SYSTEM;
-  private static final FileSystemTools FILE_SYSTEMS = new FileSystemTools(DEVICES.tools());
+  private static final FileSystemTools FILE_SYSTEMS = DEVICES.fileSystems();
+  private static final LocalAttachmentController ATTACHMENTS = LocalAttachmentController.SYSTEM;
 
   /// Replaces [ProvisioningService#BLANK] while the only data of a volume is from `mkfs`.
   private static final String FORMATTING = "lumeo.formatting";
@@ -57,12 +65,11 @@ public record AttachmentService(LocalServiceContext context, @Nullable Path gate
       @Nullable FileSystemUsage usage,
       @Nullable String problem) {}
 
-  /// Resumes the attachments whose data path has died. Call it every few seconds.
+  /// Checks that the caller can attach volumes.
   ///
-  /// @throws IOException if the caller is not root
-  public void recover() throws IOException {
+  /// @throws StorageException.Denied if it is not root
+  public static void requireRoot() throws StorageException {
     VolumeMounter.requireRoot();
-    DEVICES.recover();
   }
 
   /// Attaches a volume for use as a raw device. It will never be formatted.
@@ -70,7 +77,7 @@ public record AttachmentService(LocalServiceContext context, @Nullable Path gate
   /// @throws StorageSystemException if it cannot be activated or has no address
   /// @throws IOException if it cannot be attached
   public Path attachDevice(Volume volume) throws StorageSystemException, IOException {
-    var device = attach(volume);
+    var device = attach(volume, attachment(volume, Attachment.Purpose.DEVICE));
     markUsed(volume);
     return device;
   }
@@ -83,7 +90,25 @@ public record AttachmentService(LocalServiceContext context, @Nullable Path gate
   /// @throws IOException if it cannot be attached, read or formatted
   public FileSystemDevice attachFileSystem(Volume volume, @Nullable FileSystemType type)
       throws StorageSystemException, IOException {
-    var device = attach(volume);
+    var attachment = attachment(volume, Attachment.Purpose.MANAGED_MOUNT);
+    boolean wasAttached = DEVICES.device(volume.uuid()).isPresent();
+    var device = attach(volume, attachment);
+    var found = prepare(volume, device, type);
+    if (!wasAttached && !volume.readOnly()) {
+      VolumeMounter.requireConsistent(attachment, device, found);
+    }
+    return new FileSystemDevice(
+        device, found, withDiscards(FileSystemCommands.mountOptions(found, !volume.readOnly())));
+  }
+
+  /// Without discards, the space of deleted files never returns to the pool.
+  private static List<String> withDiscards(List<String> options) {
+    return Stream.concat(Stream.of("discard"), options.stream()).toList();
+  }
+
+  /// Returns the type of the file system, which a blank volume gets first.
+  private String prepare(Volume volume, Path device, @Nullable FileSystemType type)
+      throws StorageSystemException, IOException {
     boolean isBlank =
         volume.tags().contains(ProvisioningService.BLANK)
             && (volume.data() == null || volume.data().usedBytes() == 0);
@@ -96,8 +121,7 @@ public record AttachmentService(LocalServiceContext context, @Nullable Path gate
     return requireFileSystem(volume, device, type);
   }
 
-  private FileSystemDevice requireFileSystem(
-      Volume volume, Path device, @Nullable FileSystemType type)
+  private String requireFileSystem(Volume volume, Path device, @Nullable FileSystemType type)
       throws StorageSystemException, IOException {
     var found = FILE_SYSTEMS.probe(device);
 
@@ -109,13 +133,12 @@ public record AttachmentService(LocalServiceContext context, @Nullable Path gate
               .formatted(volume.name(), name, type == null ? "ext4 or xfs" : type));
     }
     markUsed(volume);
-    // Without discards, the space of deleted files never returns to the pool.
-    return new FileSystemDevice(
-        device, name, FileSystemTools.requiredOptions(name, List.of("discard")));
+    return name;
   }
 
   /// Mounts a volume as in [#attachFileSystem], and grows a writable file system that is smaller
-  /// than the volume. If mounting fails, the volume is detached again.
+  /// than the volume. A dead mount without users is replaced. If mounting fails, the volume is
+  /// detached again.
   ///
   /// @throws StorageSystemException if the volume cannot be used, or something else is mounted
   ///   there
@@ -123,27 +146,18 @@ public record AttachmentService(LocalServiceContext context, @Nullable Path gate
   public void mount(
       Volume volume, Path mountPoint, @Nullable FileSystemType type, List<String> options)
       throws StorageSystemException, IOException {
-    var directory = Files.createDirectories(mountPoint).toRealPath();
+    var directory = VolumeMounter.canonical(mountPoint);
     var mounted = existingMount(volume.uuid(), directory);
     if (mounted.isPresent() && type != null && !type.typeName().equals(mounted.get().type())) {
       throw new StorageSystemException.AlreadyExists(
           "%s is already mounted as %s, not %s".formatted(directory, mounted.get().type(), type));
     }
-    if (mounted.isEmpty()) {
-      boolean wasAttached = DEVICES.device(volume.uuid()).isPresent();
-      try {
-        var fileSystem = attachFileSystem(volume, type);
-        var all = Stream.concat(Stream.of("discard"), options.stream()).toList();
-        FILE_SYSTEMS.mount(fileSystem.device(), fileSystem.type(), directory, all);
-      } catch (StorageSystemException | IOException e) {
-        if (!wasAttached) {
-          detachAfter(e, volume);
-        }
-        throw e;
-      }
-    } else {
-      attach(volume); // fails if the mount is left from an attachment that has been revoked
-    }
+    VolumeMounter.<StorageSystemException>mount(
+        attachment(volume, Attachment.Purpose.MANAGED_MOUNT),
+        directory,
+        withDiscards(options),
+        device -> prepare(volume, device, type),
+        context::warn);
     grow(volume);
   }
 
@@ -161,20 +175,23 @@ public record AttachmentService(LocalServiceContext context, @Nullable Path gate
         Files.createFile(target);
       }
       FILE_SYSTEMS.bind(source, target, readOnly, options);
-    } else if (mounted.get().readOnly() != readOnly && !mounted.get().superblockReadOnly()) {
+    } else if (mounted.get().readOnly() != readOnly && !isMountedReadOnly(source)) {
       throw new StorageSystemException.AlreadyExists(
           "%s is already mounted %s".formatted(target, readOnly ? "writable" : "read-only"));
     }
   }
 
-  /// The directories at which a volume's file system is mounted.
+  private static boolean isMountedReadOnly(Path path) throws IOException {
+    return MountTable.read().at(canonical(path)).filter(MountEntry::readOnly).isPresent();
+  }
+
+  /// Whether a volume's file system has another mount than the one at `mountPoint`.
   ///
   /// @throws IOException if the mount table cannot be read
-  public List<Path> mountPoints(String uuid) throws IOException {
-    var device = DEVICES.device(uuid);
-    return device.isEmpty()
-        ? List.of()
-        : MountTable.read().of(device.get()).stream().map(it -> Path.of(it.directory())).toList();
+  public boolean isMountedElsewhere(String uuid, Path mountPoint) throws IOException {
+    return ATTACHMENTS.find(uuid).stream()
+        .flatMap(status -> status.mountPoints().stream())
+        .anyMatch(other -> !VolumeMounter.isPropagated(other, mountPoint.toString()));
   }
 
   /// Describes the mount at `path`; empty if it is not of this volume.
@@ -182,30 +199,44 @@ public record AttachmentService(LocalServiceContext context, @Nullable Path gate
   /// @throws IOException if the kernel's state cannot be read
   public Optional<MountStatus> status(String uuid, Path path) throws IOException {
     var mount = mountOf(uuid, path);
-    if (mount.isEmpty()) {
+    var status = ATTACHMENTS.find(uuid).orElse(null);
+    if (mount.isEmpty() || status == null) {
       return Optional.empty();
     }
-    var device = DEVICES.device(uuid).orElseThrow();
-    boolean isFileSystem = MountTable.read().of(device).contains(mount.get());
-    var problem = DEVICES.problem(uuid).orElse(null);
-    if (isFileSystem && mount.get().superblockReadOnly() && !mount.get().readOnly()) {
-      problem = "its file system has become read-only; see the kernel log";
-    }
-    var usage = isFileSystem && problem == null ? FILE_SYSTEMS.usage(path) : null;
+    var target = mount.get().target();
+    var fileSystem = status.mountPoints().contains(target) ? status.fileSystem() : null;
+    var problem =
+        fileSystem != null && fileSystem.problem() != null
+            ? fileSystem.problem()
+            : DEVICES.problem(status.attachment()).orElse(null);
+    var usage = fileSystem != null && problem == null ? usage(target) : null;
     return Optional.of(
-        new MountStatus(DeviceAttacher.sizeOf(device), mount.get().readOnly(), usage, problem));
+        new MountStatus(
+            SysfsBlockDevice.of(Path.of(status.device())).sizeBytes(),
+            mount.get().readOnly(),
+            usage,
+            problem));
+  }
+
+  private static @Nullable FileSystemUsage usage(String mountPoint) throws IOException {
+    var inodes = FILE_SYSTEMS.inodes(mountPoint);
+    return FILE_SYSTEMS
+        .space(mountPoint)
+        .map(space ->
+            new FileSystemUsage(
+                space.sizeBytes(),
+                space.usedBytes(),
+                space.availableBytes(),
+                inodes.total(),
+                inodes.used()))
+        .orElse(null);
   }
 
   /// Grows the device of an attached volume, and its file system if that is mounted writable.
   ///
   /// @throws IOException if either cannot be grown
   public void grow(Volume volume) throws IOException {
-    DEVICES.grow(volume.uuid(), volume.sizeBytes());
-    var device = DEVICES.device(volume.uuid()).orElseThrow();
-    var writable = MountTable.read().of(device).stream().filter(it -> !it.readOnly()).findFirst();
-    if (writable.isPresent()) {
-      FILE_SYSTEMS.grow(device, writable.get());
-    }
+    ATTACHMENTS.grow(volume.uuid(), volume.sizeBytes(), true);
   }
 
   /// Unmounts everything at `path`, even if its device is dead.
@@ -213,6 +244,7 @@ public record AttachmentService(LocalServiceContext context, @Nullable Path gate
   /// @throws IOException if it is busy
   public void unmount(Path path) throws IOException {
     var mountPoint = canonical(path);
+    ATTACHMENTS.thawAbandoned();
     while (MountTable.read().at(mountPoint).isPresent()) {
       FILE_SYSTEMS.unmount(mountPoint);
     }
@@ -268,20 +300,27 @@ public record AttachmentService(LocalServiceContext context, @Nullable Path gate
     return new VolumeSource(path, readOnly);
   }
 
-  private Path attach(Volume volume) throws StorageSystemException, IOException {
+  private Attachment attachment(Volume volume, Attachment.Purpose purpose)
+      throws StorageSystemException, IOException {
     var source = source("", IncompleteCopyValidator.check(volume), volume.readOnly());
     if (DEVICES.device(volume.uuid()).isEmpty()) {
-      requireNoClient(volume);
+      requireNoClient("", volume);
     }
-    var device = DEVICES.attach(volume.uuid(), source);
+    var directory =
+        gateway == null ? context.locator().locate("").directory() : Optional.of(gateway);
+    return Attachment.of(volume.uuid(), volume.storedName(), null, directory, purpose, source);
+  }
+
+  private static Path attach(Volume volume, Attachment attachment) throws IOException {
+    var device = DEVICES.attach(attachment);
     DEVICES.grow(volume.uuid(), volume.sizeBytes());
     return device;
   }
 
   /// A server takes a moment to notice a disconnect.
-  private void requireNoClient(Volume volume) throws StorageSystemException, IOException {
+  void requireNoClient(String system, Volume volume) throws StorageSystemException, IOException {
     var retries = new RetryWindow(Duration.ofSeconds(3), Duration.ofMillis(200));
-    while (context.read("", (system, _) -> system.isInUse(volume.uuid()))) {
+    while (context.read(system, (storage, _) -> storage.isInUse(volume.uuid()))) {
       if (!retries.awaitNextAttempt()) {
         throw new StorageSystemException.Busy(
             "volume '%s' is in use by another client or host; disconnect that first"
@@ -295,16 +334,8 @@ public record AttachmentService(LocalServiceContext context, @Nullable Path gate
         .retag(volume, List.of(), List.of(ProvisioningService.BLANK, FORMATTING));
   }
 
-  private static void detachAfter(Exception failure, Volume volume) {
-    try {
-      DEVICES.detach(volume.uuid());
-    } catch (IOException e) {
-      failure.addSuppressed(e);
-    }
-  }
-
   /// Empty if nothing is mounted at `path`.
-  private static Optional<MountTable.Entry> existingMount(String uuid, Path path)
+  private static Optional<MountEntry> existingMount(String uuid, Path path)
       throws StorageSystemException, IOException {
     var mount = mountOf(uuid, path);
     if (mount.isEmpty() && MountTable.read().at(canonical(path)).isPresent()) {
@@ -315,7 +346,7 @@ public record AttachmentService(LocalServiceContext context, @Nullable Path gate
   }
 
   /// The mount at `path`, if it is the volume's file system or its device.
-  private static Optional<MountTable.Entry> mountOf(String uuid, Path path) throws IOException {
+  private static Optional<MountEntry> mountOf(String uuid, Path path) throws IOException {
     var device = DEVICES.device(uuid);
     var table = MountTable.read();
     var mount = table.at(canonical(path));
@@ -333,8 +364,9 @@ public record AttachmentService(LocalServiceContext context, @Nullable Path gate
   private static String canonical(Path path) throws IOException {
     var absolute = path.toAbsolutePath().normalize();
     var parent = absolute.getParent();
-    return parent == null || !Files.exists(parent)
-        ? absolute.toString()
-        : parent.toRealPath().resolve(absolute.getFileName()).toString();
+    return (parent == null
+            ? absolute
+            : VolumeMounter.canonical(parent).resolve(absolute.getFileName()))
+        .toString();
   }
 }

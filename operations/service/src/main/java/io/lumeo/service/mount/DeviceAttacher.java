@@ -2,27 +2,39 @@ package io.lumeo.service.mount;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.lumeo.block.DeviceNumber;
 import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.block.linux.Errno;
 import io.lumeo.block.linux.LinuxSyscalls;
 import io.lumeo.common.RetryWindow;
-import io.lumeo.common.UnixSockets;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.common.text.UnitFormat;
+import io.lumeo.filesystem.ExternalToolRunner;
+import io.lumeo.filesystem.FileSystemCommands;
+import io.lumeo.filesystem.FileSystemTools;
+import io.lumeo.filesystem.FrozenFileSystem;
+import io.lumeo.filesystem.MountTable;
+import io.lumeo.filesystem.SysfsBlockDevice;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /// Attaches volumes to this host as block devices. See `docs/design/attachments.md`.
 ///
@@ -33,170 +45,293 @@ import java.util.UUID;
 /// method can be repeated after a crash. Changes to one attachment are serialized, also between
 /// processes.
 ///
-/// @param root holds a directory for each attachment, and is empty after a reboot
+/// @param root holds a readable [Attachment] record and a private directory for each attachment,
+///   and is empty after a reboot
 record DeviceAttacher(Path root, ExternalToolRunner tools) {
   /// The attacher that all commands and plug-ins share.
   static final DeviceAttacher SYSTEM =
       new DeviceAttacher(Path.of("/run/lumeo-attachments"), new ExternalToolRunner());
 
+  static final String PROXY_EXITED = "its qemu-storage-daemon has exited";
+
   private static final Logger LOG = System.getLogger(DeviceAttacher.class.getName());
   private static final Path BLOCK_DEVICES = Path.of("/sys/block");
-  private static final String SOURCE = "source.json";
-  private static final String DEVICE_LINK = "device";
+  private static final String RECORD = ".json";
+  private static final String WATCHED = "watched";
+  private static final String NBD_BACKEND = "backend";
+  private static final String LOOP_BACKEND = "loop/backing_file";
   private static final String MOUNT = "mount";
   private static final Duration SETTLE_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration POLL = Duration.ofMillis(20);
 
+  /// Runs in an attachment's directory. It waits until the sysfs attribute `$1` is no longer `$2`,
+  /// and then does the rest of [#detach] under the lock `$3`. Its relative paths cannot reach a
+  /// later attachment of the same volume.
+  private static final String WATCHER_SCRIPT =
+      """
+      while [ -e watched ] && read -r value <"$1" && [ "$value" = "$2" ]; do sleep 1; done
+      exec 9>>"$3"
+      flock 9 && [ -e watched ] || exit
+      if read -r pid <pid && grep -qF "$PWD/pid" "/proc/$pid/cmdline"; then
+        kill "$pid"
+        timeout 10 tail -s 0.05 --pid "$pid" -f /dev/null || kill -KILL "$pid"
+      fi
+      umount --lazy -c "$PWD/disk"
+      rm -rf "$PWD" "$PWD.json"
+      """;
+
+  FileSystemTools fileSystems() {
+    return new FileSystemTools(tools);
+  }
+
   /// Attaches a volume, unless it is attached, and returns its device. A failure leaves nothing
   /// behind.
   ///
-  /// @param name identifies the attachment on this host: any text, usually the volume's UUID
-  Path attach(String name, VolumeSource source) throws IOException {
-    try (var _ = lock(directory(name))) {
-      return attach(directory(name), source);
-    }
-  }
-
-  private Path attach(Path directory, VolumeSource source) throws IOException {
-    var device = deviceOf(directory);
-    if (device.isPresent() && resume(directory, device.get())) {
-      var attached = source(directory);
-      if (!attached.equals(source)) {
-        throw new StorageException.Busy(
-            "%s is already attached as %s, %s; unmount it first"
-                .formatted(
-                    attached.address(),
-                    device.get(),
-                    attached.readOnly() ? "read-only" : "writable"));
+  /// @throws StorageException.Busy if it is attached from another source
+  Path attach(Attachment wanted) throws IOException {
+    var directory = directory(wanted.id());
+    try (var _ = lock(directory)) {
+      var device = deviceOf(directory);
+      if (device.isPresent() && resume(directory, device.get())) {
+        var attached = record(directory).source();
+        if (!attached.address().equals(wanted.source().address())
+            || attached.readOnly() != wanted.source().readOnly()) {
+          throw new StorageException.Busy(
+              "%s is already attached as %s, %s; unmount it first"
+                  .formatted(
+                      attached.address(),
+                      device.get(),
+                      attached.readOnly() ? "read-only" : "writable"));
+        }
+        return device.get();
       }
-      return device.get();
-    }
-    remove(directory);
-    try {
-      return create(directory, source);
-    } catch (IOException e) {
+      remove(directory);
       try {
-        remove(directory);
-      } catch (IOException cleanup) {
-        e.addSuppressed(cleanup);
+        return create(directory, JsonRecordMapper.with(wanted, "source", wanted.source().pinned()));
+      } catch (IOException e) {
+        try (Closeable _ = () -> remove(directory)) {
+          throw e;
+        }
       }
-      throw e;
     }
   }
 
-  /// The device of an attachment. Needs no privileges, except for a logical volume.
-  Optional<Path> device(String name) throws IOException {
-    return deviceOf(directory(name));
+  /// The selected attachments that have a device, with that device. Needs no privileges.
+  Map<Attachment, Path> list(Predicate<Attachment> selected) throws IOException {
+    var records = new ArrayList<Attachment>();
+    for (var file : Files.isDirectory(root) ? children(root) : List.<Path>of()) {
+      if (file.toString().endsWith(RECORD)) {
+        read(file).filter(selected).ifPresent(records::add);
+      }
+    }
+    var devices = records.isEmpty() ? Map.<String, Path>of() : devicesByBackend();
+    var attached = new LinkedHashMap<Attachment, Path>();
+    for (var attachment : records) {
+      deviceOf(attachment, devices).ifPresent(device -> attached.put(attachment, device));
+    }
+    return attached;
+  }
+
+  /// The device of an attachment. Needs no privileges.
+  Optional<Path> device(String id) throws IOException {
+    return deviceOf(directory(id));
   }
 
   /// The reason why an attachment cannot do I/O now, if there is a visible one.
-  Optional<String> problem(String name) throws IOException {
-    var directory = directory(name);
-    var source = source(directory);
-    if (!source.isDevice() && !proxy(directory).isRunning()) {
-      return Optional.of("its qemu-storage-daemon has exited");
-    }
-    return source
-        .socket()
-        .filter(socket -> !UnixSockets.isListening(socket))
-        .map("no server is listening on %s"::formatted);
+  Optional<String> problem(Attachment attachment) throws IOException {
+    return hasLostProxy(attachment)
+        ? Optional.of(PROXY_EXITED)
+        : attachment.source().serverProblem();
+  }
+
+  boolean hasLostProxy(Attachment attachment) throws IOException {
+    return !attachment.isDirect() && !proxy(directory(attachment.id())).isRunning();
+  }
+
+  /// The lock file of [FrozenFileSystem].
+  Path freezeLock(String id) {
+    return directory(id).resolve("freeze");
   }
 
   /// Makes the device of a volume that has grown show its new size.
-  void grow(String name, long sizeBytes) throws IOException {
-    try (var _ = lock(directory(name))) {
-      grow(directory(name), sizeBytes);
+  void grow(String id, long sizeBytes) throws IOException {
+    try (var _ = lock(directory(id))) {
+      grow(directory(id), sizeBytes);
     }
   }
 
   private void grow(Path directory, long sizeBytes) throws IOException {
-    var device = deviceOf(directory).orElseThrow();
-    if (sizeOf(device) >= sizeBytes) {
+    var attachment = record(directory);
+    var device =
+        deviceOf(directory).orElseThrow(() -> new NoSuchFileException(directory.toString()));
+    var disk = SysfsBlockDevice.of(device);
+    if (disk.sizeBytes() >= sizeBytes || attachment.hasOverlay()) {
       return;
     }
     var proxy = proxy(directory);
+    await(() -> attachment.source().hasGrownTo(sizeBytes));
     if (isLoop(device)) {
-      proxy.resize(source(directory), sizeBytes);
+      proxy.resize(attachment.source(), sizeBytes);
       await(() -> Files.size(proxy.file()) >= sizeBytes); // FUSE caches the size for a second
       tools.runChecked(MOUNT, List.of("losetup", "--set-capacity", device.toString()));
     } else if (isNbd(device)) {
       proxy.kill(); // the size of an NBD export is fixed
       resume(directory, device);
     }
-    if (sizeOf(device) < sizeBytes) {
+    if (disk.sizeBytes() < sizeBytes) {
       throw new StorageException.Failed(
           "%s still has %d bytes instead of %d; try again, or unmount and mount the volume"
-              .formatted(device, sizeOf(device), sizeBytes));
+              .formatted(device, disk.sizeBytes(), sizeBytes));
     }
   }
 
   /// Removes an attachment, or what an interrupted call has left of it.
   ///
-  /// @throws StorageException.Busy if the device is still mounted, in any mount namespace
-  void detach(String name) throws IOException {
-    try (var _ = lock(directory(name))) {
-      remove(directory(name));
+  /// @throws StorageException.Busy if the device is still open or mounted, in any mount namespace
+  void detach(String id) throws IOException {
+    try (var _ = lock(directory(id))) {
+      remove(directory(id));
+    }
+  }
+
+  /// Makes a mounted attachment end with its last mount, so that a plain `umount` releases the
+  /// volume.
+  void detachWhenUnused(Attachment attachment, Path device) throws IOException {
+    var directory = directory(attachment.id());
+    try (var _ = lock(directory)) {
+      if (!attachment.isDirect()) {
+        releaseOnClose(directory, device);
+        watch(directory, device);
+      }
     }
   }
 
   private void remove(Path directory) throws IOException {
-    var device = deviceOf(directory);
-    if (device.isPresent() && !await(() -> isUnclaimed(device.get()))) {
+    var device = deviceOf(directory).orElse(null);
+    if (device != null && !await(() -> deviceOf(directory).isEmpty() || isUnclaimed(device))) {
       throw new StorageException.Busy(
-          "%s is still mounted or in use; stop the programs that use it".formatted(device.get()));
+          "%s is still mounted or in use; stop the programs that use it".formatted(device));
     }
-    if (device.filter(DeviceAttacher::isLoop).isPresent()) {
-      tools.runChecked(MOUNT, List.of("losetup", "--detach", device.get().toString()));
-    } else if (device.filter(DeviceAttacher::isNbd).isPresent()) {
-      kernelClient().disconnect(device.get());
+    if (device != null && !record(directory).isDirect() && !release(directory, device)) {
+      watch(directory, device);
+      throw new StorageException.Busy(
+          "%s is still open, and is detached when the last program closes it".formatted(device));
     }
     var proxy = proxy(directory);
     proxy.stop();
     if (MountTable.read().at(proxy.file().toString()).isPresent()) {
-      tools.runChecked(MOUNT, List.of("umount", "--lazy", "-c", proxy.file().toString()));
+      fileSystems().unmountLazily(proxy.file().toString());
     }
     if (Files.exists(directory)) {
-      for (var file : list(directory)) {
-        Files.delete(file);
+      for (var file : children(directory)) {
+        Files.deleteIfExists(file);
       }
       Files.delete(directory);
     }
+    Files.deleteIfExists(recordFile(directory));
+  }
+
+  /// Removes the device, or returns false if a program keeps it open.
+  private boolean release(Path directory, Path device) throws IOException {
+    // While it is open here, its number cannot pass to another volume.
+    int descriptor =
+        LinuxSyscalls.open(device.toString(), LinuxSyscalls.O_RDONLY | LinuxSyscalls.O_CLOEXEC, 0);
+    try {
+      if (deviceOf(directory).isPresent() && Files.notExists(directory.resolve(WATCHED))) {
+        releaseOnClose(directory, device);
+      }
+    } finally {
+      LinuxSyscalls.close(descriptor);
+    }
+    return await(() -> deviceOf(directory).isEmpty());
+  }
+
+  private void releaseOnClose(Path directory, Path device) throws IOException {
+    if (isLoop(device)) {
+      tools.runChecked(MOUNT, List.of("losetup", "--detach", device.toString()));
+    } else {
+      kernelClient().disconnectOnClose(device, directory.toString());
+    }
+  }
+
+  private void watch(Path directory, Path device) throws IOException {
+    if (!directory.resolve(WATCHED).toFile().createNewFile()) {
+      return;
+    }
+    var attribute =
+        BLOCK_DEVICES
+            .resolve(device.getFileName())
+            .resolve(isLoop(device) ? LOOP_BACKEND : NBD_BACKEND);
+    var backend = isLoop(device) ? proxy(directory).file() : directory;
+    var command = new ArrayList<>(ExternalToolRunner.ownScope());
+    command.addAll(
+        List.of(
+            "env",
+            "-C",
+            directory.toString(),
+            "setsid",
+            "-f",
+            "sh",
+            "-c",
+            "exec >/dev/null 2>&1\n" + WATCHER_SCRIPT,
+            "lumeo-attachment-watcher",
+            attribute.toString(),
+            backend.toString(),
+            lockFile("", directory).toString()));
+    tools.runChecked("util-linux", command);
   }
 
   /// Fails all pending and future I/O of an attachment, so that it can be unmounted without its
   /// server. Cached writes are lost.
-  void abort(String name) throws IOException {
-    try (var _ = lock(directory(name))) {
-      var device = device(name);
-      if (device.filter(DeviceAttacher::isNbd).isPresent()) {
+  void abort(String id) throws IOException {
+    var directory = directory(id);
+    try (var _ = lock(directory)) {
+      var device = deviceOf(directory).filter(DeviceAttacher::isNbd);
+      if (device.isPresent()) {
         kernelClient().disconnect(device.get());
+        watch(directory, device.get()); // it disappears when it is closed
       }
-      proxy(directory(name)).kill();
+      proxy(directory).kill();
     }
   }
 
-  /// Restarts the proxies of NBD devices whose I/O waits for one. A failure is logged.
-  void recover() throws IOException {
-    for (var directory : Files.isDirectory(root) ? list(root) : List.<Path>of()) {
-      if (Files.exists(directory.resolve(DEVICE_LINK)) || proxy(directory).isRunning()) {
-        continue;
-      }
-      try (var _ = lock(directory)) {
-        var device = deviceOf(directory).filter(DeviceAttacher::isNbd);
-        if (device.isPresent()) {
-          resume(directory, device.get());
-        }
-      } catch (IOException e) {
-        LOG.log(
-            Level.WARNING, "cannot resume the attachment in {0}: {1}", directory, e.getMessage());
-      }
+  /// Restarts the proxy of an NBD device whose I/O waits for one. A failure is logged.
+  void recover(Attachment attachment) throws IOException {
+    if (!hasLostProxy(attachment)) {
+      return;
     }
+    var directory = directory(attachment.id());
+    try (var _ = lock(directory)) {
+      var device = deviceOf(directory).filter(DeviceAttacher::isNbd);
+      if (device.isPresent() && hasLostProxy(attachment)) {
+        resume(directory, device.get());
+      }
+    } catch (IOException e) {
+      LOG.log(
+          Level.WARNING,
+          "cannot resume the attachment of {0}: {1}",
+          attachment.displayName(),
+          e.getMessage());
+    }
+  }
+
+  /// Excludes other sequences of calls for this attachment, such as attaching, checking and
+  /// mounting. Not reentrant.
+  Closeable lockSequence(String id) throws IOException {
+    return flock(lockFile("sequence-", directory(id)));
+  }
+
+  private Closeable lock(Path directory) throws IOException {
+    return flock(lockFile("", directory));
   }
 
   /// Attachments share a fixed number of lock files, so that none has to be deleted.
-  private Closeable lock(Path directory) throws IOException {
+  private Path lockFile(String prefix, Path directory) throws IOException {
     var locks = Files.createDirectories(root.resolveSibling(root.getFileName() + ".locks"));
-    var file = locks.resolve(String.valueOf(directory.getFileName()).substring(0, 2));
+    return locks.resolve(prefix + String.valueOf(directory.getFileName()).substring(0, 3));
+  }
+
+  private static Closeable flock(Path file) throws IOException {
     int descriptor =
         LinuxSyscalls.open(
             file.toString(),
@@ -212,32 +347,67 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
     return () -> LinuxSyscalls.close(descriptor);
   }
 
-  private Path create(Path directory, VolumeSource source) throws IOException {
-    Files.createDirectories(root);
+  private Path create(Path directory, Attachment attachment) throws IOException {
+    var source = attachment.source();
+    if (source.isDevice() && !Files.exists(Path.of(source.address()))) {
+      throw new StorageException.Failed(
+          "%s does not exist; check that udev is running, or run 'vgmknodes'"
+              .formatted(source.address()));
+    }
+    save(directory, attachment);
+    if (attachment.isDirect()) {
+      return Path.of(source.address()).toRealPath();
+    }
+    var kernel = loadKernelClient();
+    if (kernel.isPresent()) {
+      proxy(directory).startNbd(attachment);
+    } else {
+      proxy(directory).startFuse(attachment);
+    }
+    if (attachment.hasOverlay()) {
+      replayJournal(directory, connect(directory, kernel, false, false));
+    }
+    return connect(
+        directory, kernel, source.readOnly(), attachment.purpose() == Attachment.Purpose.DEVICE);
+  }
+
+  /// Sets the modes regardless of the umask: an unprivileged server must see the record.
+  private void save(Path directory, Attachment attachment) throws IOException {
+    Files.setPosixFilePermissions(
+        Files.createDirectories(root), PosixFilePermissions.fromString("rwxr-xr-x"));
     Files.createDirectory(
         directory,
         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-    Files.write(directory.resolve(SOURCE), Json.write(source));
-    if (source.isDevice()) {
-      if (!Files.exists(Path.of(source.address()))) {
-        throw new StorageException.Failed(
-            "%s does not exist; check that udev is running, or run 'vgmknodes'"
-                .formatted(source.address()));
-      }
-      return Files.createSymbolicLink(directory.resolve(DEVICE_LINK), Path.of(source.address()))
-          .toRealPath();
+    var file = Files.write(directory.resolve("record"), Json.write(attachment));
+    Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(TrustedDirectory.READABLE));
+    Files.move(file, recordFile(directory), StandardCopyOption.ATOMIC_MOVE);
+  }
+
+  /// Only this temporary device can write to the overlay. Later writes would be lost unnoticed.
+  private void replayJournal(Path directory, Path device) throws IOException {
+    var type = fileSystems().probe(device).filter(FileSystemCommands::hasJournal);
+    if (type.isPresent()) {
+      fileSystems().replayJournal(device, type.get(), directory);
     }
+    if (!release(directory, device)) {
+      throw new StorageException.Busy("another program has opened %s; try again".formatted(device));
+    }
+  }
+
+  private Path connect(
+      Path directory, Optional<KernelNbdClient> kernel, boolean readOnly, boolean withPartitions)
+      throws IOException {
     var proxy = proxy(directory);
-    var kernel = loadKernelClient();
     if (kernel.isPresent()) {
-      proxy.startNbd(source);
-      return kernel.get().connect(proxy.socket(), directory.toString());
+      return kernel.get().connect(proxy.socket(), directory.toString(), readOnly);
     }
-    proxy.startFuse(source);
     // No --direct-io: over QEMU's FUSE export it has corrupted scattered small writes.
     var command = new ArrayList<>(List.of("losetup", "--find", "--show"));
-    if (source.readOnly()) {
+    if (readOnly) {
       command.add("--read-only");
+    }
+    if (withPartitions) {
+      command.add("--partscan");
     }
     command.add(proxy.file().toString());
     return Path.of(tools.runChecked(MOUNT, command));
@@ -245,16 +415,13 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
 
   /// Restarts a dead proxy. Returns false if the device is lost: a FUSE file dies with its daemon.
   private boolean resume(Path directory, Path device) throws IOException {
-    var source = source(directory);
+    var attachment = record(directory);
     var proxy = proxy(directory);
-    if (source.isDevice() || (isLoop(device) && proxy.isRunning())) {
-      return true;
-    }
-    if (isLoop(device)) {
-      return false;
+    if (!isNbd(device)) {
+      return !hasLostProxy(attachment);
     }
     if (!proxy.isRunning()) {
-      proxy.startNbd(source);
+      proxy.startNbd(attachment);
     }
     try {
       kernelClient().reconnect(device, proxy.socket(), directory.toString());
@@ -266,17 +433,39 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
   }
 
   private Optional<Path> deviceOf(Path directory) throws IOException {
-    var link = directory.resolve(DEVICE_LINK);
-    if (Files.exists(link)) {
-      return Optional.of(link.toRealPath());
+    var attachment = read(recordFile(directory));
+    return attachment.isPresent()
+        ? deviceOf(attachment.get(), devicesByBackend())
+        : Optional.empty();
+  }
+
+  private Optional<Path> deviceOf(Attachment attachment, Map<String, Path> devices)
+      throws IOException {
+    if (attachment.isDirect()) {
+      var node = Path.of(attachment.source().address());
+      return Files.exists(node) ? Optional.of(node.toRealPath()) : Optional.empty();
     }
-    var file = proxy(directory).file().toString();
-    return list(BLOCK_DEVICES).stream()
-        .filter(disk ->
-            hasValue(disk.resolve("backend"), directory.toString())
-                || hasValue(disk.resolve("loop/backing_file"), file))
-        .map(disk -> Path.of("/dev").resolve(disk.getFileName()))
+    var directory = directory(attachment.id());
+    return Stream.of(directory, proxy(directory).file())
+        .map(backend -> devices.get(backend.toString()))
+        .filter(Objects::nonNull)
         .findFirst();
+  }
+
+  /// The NBD devices by their names, and the loop devices by their files.
+  private static Map<String, Path> devicesByBackend() throws IOException {
+    var devices = new HashMap<String, Path>();
+    for (var disk : children(BLOCK_DEVICES)) {
+      var device = Path.of("/dev").resolve(disk.getFileName());
+      try {
+        devices.put(
+            Files.readString(disk.resolve(isLoop(device) ? LOOP_BACKEND : NBD_BACKEND)).strip(),
+            device);
+      } catch (IOException _) {
+        // It is another kind of device, or is detached or being detached.
+      }
+    }
+    return devices;
   }
 
   private Optional<KernelNbdClient> loadKernelClient() throws IOException {
@@ -303,12 +492,25 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
     return new VolumeProxy(directory, tools);
   }
 
-  private static VolumeSource source(Path directory) throws IOException {
-    var tree = Json.read(Files.readAllBytes(directory.resolve(SOURCE)));
-    return JsonRecordMapper.fromTree(tree, VolumeSource.class);
+  private static Path recordFile(Path directory) {
+    return Path.of(directory + RECORD);
   }
 
-  private static boolean isLoop(Path device) {
+  private static Attachment record(Path directory) throws IOException {
+    return read(recordFile(directory))
+        .orElseThrow(() -> new NoSuchFileException(directory.toString()));
+  }
+
+  private static Optional<Attachment> read(Path file) throws IOException {
+    try {
+      return Optional.of(
+          JsonRecordMapper.fromStoredTree(Json.read(Files.readAllBytes(file)), Attachment.class));
+    } catch (NoSuchFileException _) {
+      return Optional.empty();
+    }
+  }
+
+  static boolean isLoop(Path device) {
     return device.toString().startsWith("/dev/loop");
   }
 
@@ -316,12 +518,8 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
     return device.toString().startsWith("/dev/nbd");
   }
 
-  static long sizeOf(Path device) throws IOException {
-    var sectors = Path.of("/sys/dev/block", DeviceNumber.at(device).toString(), "size");
-    return Long.parseLong(Files.readString(sectors).strip()) * UnitFormat.SECTOR_BYTES;
-  }
-
-  private static boolean isUnclaimed(Path device) {
+  /// Whether it is neither mounted in any namespace nor held by another device.
+  static boolean isUnclaimed(Path device) {
     int descriptor =
         LinuxSyscalls.open(
             device.toString(),
@@ -333,15 +531,7 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
     return descriptor != -Errno.EBUSY;
   }
 
-  private static boolean hasValue(Path attribute, String value) {
-    try {
-      return Files.readString(attribute).strip().equals(value);
-    } catch (IOException _) {
-      return false; // another kind of device, or one that is detached or being detached
-    }
-  }
-
-  private static List<Path> list(Path directory) throws IOException {
+  private static List<Path> children(Path directory) throws IOException {
     try (var files = Files.list(directory)) {
       return files.toList();
     }

@@ -45,11 +45,14 @@ final class KernelNbdClient {
   private static final int ATTR_BLOCK_SIZE_BYTES = 3;
   private static final int ATTR_TIMEOUT = 4;
   private static final int ATTR_SERVER_FLAGS = 5;
+  private static final int ATTR_CLIENT_FLAGS = 6;
   private static final int ATTR_SOCKETS = 7;
   private static final int ATTR_DEAD_CONN_TIMEOUT = 8;
   private static final int ATTR_BACKEND_IDENTIFIER = 10;
   private static final int SOCK_ITEM = 1;
   private static final int SOCK_FD = 1;
+  private static final int FLAG_READ_ONLY = 2;
+  private static final int CFLAG_DISCONNECT_ON_CLOSE = 2;
 
   private static final int GREETING_BYTES = 18;
   private static final int FIXED_NEWSTYLE_AND_NO_ZEROES = 3;
@@ -83,7 +86,7 @@ final class KernelNbdClient {
   }
 
   /// Connects a free device, and returns its path. `name` appears in `/sys/block/nbdN/backend`.
-  Path connect(Path socket, String name) throws IOException {
+  Path connect(Path socket, String name, boolean readOnly) throws IOException {
     try (var connection = Socket.open(AF_UNIX, SOCK_STREAM, 0)) {
       var export = handshake(connection, socket);
       var reply =
@@ -91,7 +94,9 @@ final class KernelNbdClient {
               family,
               CMD_CONNECT,
               number(ATTR_SIZE_BYTES, export.getLong()),
-              number(ATTR_SERVER_FLAGS, Short.toUnsignedLong(export.getShort())),
+              number(
+                  ATTR_SERVER_FLAGS,
+                  Short.toUnsignedLong(export.getShort()) | (readOnly ? FLAG_READ_ONLY : 0)),
               number(ATTR_BLOCK_SIZE_BYTES, UnitFormat.SECTOR_BYTES),
               // With a timeout, the kernel would fail requests that wait for a restarting server.
               number(ATTR_TIMEOUT, 0),
@@ -111,6 +116,16 @@ final class KernelNbdClient {
       request(family, CMD_RECONFIGURE, index(device), backend, sockets(connection));
       request(family, CMD_RECONFIGURE, index(device), backend, size);
     }
+  }
+
+  /// Makes the kernel disconnect a device when its last user closes it.
+  void disconnectOnClose(Path device, String name) throws IOException {
+    request(
+        family,
+        CMD_RECONFIGURE,
+        index(device),
+        text(ATTR_BACKEND_IDENTIFIER, name),
+        number(ATTR_CLIENT_FLAGS, CFLAG_DISCONNECT_ON_CLOSE));
   }
 
   /// Disconnects a device. Its pending requests fail.

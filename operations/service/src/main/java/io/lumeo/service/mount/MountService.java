@@ -1,44 +1,92 @@
 package io.lumeo.service.mount;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
-import io.lumeo.nbd.NbdExportPrefix;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.filesystem.FileSystemTools;
+import io.lumeo.filesystem.FileSystemType;
+import io.lumeo.filesystem.FstabFile;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.client.PoolServerClient;
-import io.lumeo.service.client.RunningServerInfo;
+import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.local.LocalServiceContext;
-import io.lumeo.service.local.PoolDirectoryLocator;
+import io.lumeo.service.mount.AttachmentResolver.Target;
+import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
-import io.lumeo.storage.plan.IncompleteCopyValidator;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Mounts volumes of any system on this host. Requires root.
+/// Mounts and attaches volumes of any system on this host. Requires root.
 public record MountService(LocalServiceContext context) {
-  /// Holds the mount records of systems that have no directory.
-  private static final Path RECORDS = Path.of("/run/lumeo-mounts");
+  private static final FileSystemTools FILE_SYSTEMS = DeviceAttacher.SYSTEM.fileSystems();
+
+  /// The options of fstab that do not concern the file system. With `nofail`, `mount` would hide
+  /// errors.
+  private static final Pattern FSTAB_OPTION =
+      Pattern.compile("defaults|nofail|(no)?auto|x-.*|comment=.*|");
 
   /// How to mount a volume. Snapshots are always mounted read-only.
   ///
   /// @param fileSystem created if the volume was never written; or null
-  /// @param suid whether set-user-ID bits and file capabilities take effect
-  /// @param dev whether device files can be opened
+  /// @param options as for `mount -o`; `nosuid` and `nodev` are the defaults
+  /// @param persistent whether to mount it at every boot too
+  /// @param timeout how long to wait for the volume's server
   public record MountOptions(
       Path mountPoint,
       @Nullable FileSystemType fileSystem,
-      boolean readOnly,
-      boolean suid,
-      boolean dev) {}
+      List<String> options,
+      boolean persistent,
+      Duration timeout) {
+    boolean readOnly() {
+      return options.lastIndexOf("ro") > options.lastIndexOf("rw");
+    }
+  }
 
-  /// A mounted volume.
+  /// A volume that has been attached or released.
+  ///
+  /// @param volume its stored name
+  /// @param snapshot `VOLUME@SNAPSHOT`; null for a volume, or if it is unknown
+  /// @param mountPoint null for a plain device
+  /// @param device null if it has none
+  /// @param persistent whether it is mounted at boot
+  public record MountView(
+      String volume,
+      @Nullable String snapshot,
+      @Nullable String mountPoint,
+      boolean readOnly,
+      @Nullable String device,
+      boolean persistent) {
+    private static MountView of(
+        Attachment attachment, @Nullable String mountPoint, @Nullable String device)
+        throws IOException {
+      return new MountView(
+          attachment.name(),
+          attachment.snapshot(),
+          mountPoint,
+          attachment.source().readOnly(),
+          device,
+          mountPoint != null && PersistentMounts.SYSTEM.at(mountPoint).isPresent());
+    }
+
+    /// The name for messages: `VOLUME@SNAPSHOT` instead of an alias.
+    public String displayName() {
+      return Attachment.displayName(volume, snapshot);
+    }
+  }
+
+  /// A mounted or attached volume.
   ///
   /// @param directory of its pool or gateway; empty for other systems
   /// @param foreignOwner of that directory, if it is neither the caller nor root
@@ -47,222 +95,258 @@ public record MountService(LocalServiceContext context) {
       String name,
       Optional<Path> directory,
       Optional<String> foreignOwner,
-      @Nullable MountRecord mount) {}
+      @Nullable MountView mount) {}
 
-  /// Mounts a volume. One of another user's pool needs confirmation.
+  /// Mounts a volume, unless it is mounted there and works. One of another user's pool needs
+  /// confirmation.
   ///
-  /// @throws StorageSystemException if the volume does not exist
+  /// @throws StorageSystemException if the volume does not exist or is in use
   /// @throws IOException if the caller is not root or declines, or a mount step fails
   public MountResult mount(StorageAddress address, MountOptions options)
       throws StorageSystemException, IOException {
-    var directory = directory(address);
-    return directory.isPresent()
-        ? mountServed(directory.get(), address, options)
-        : mountByAddress(address, options);
+    var target =
+        StorageWaiter.await(
+            options.timeout(),
+            () ->
+                new AttachmentResolver(context)
+                    .resolve(address, Attachment.Purpose.MOUNT, options.readOnly()));
+    var attachment = target.attachment();
+    var mountPoint = VolumeMounter.canonical(options.mountPoint());
+    if (Files.exists(mountPoint, LinkOption.NOFOLLOW_LINKS) && !Files.isDirectory(mountPoint)) {
+      throw new StorageException.InvalidArgument(
+          "%s is not a directory; choose another mount point".formatted(mountPoint));
+    }
+    boolean isAttached =
+        requireCompatible(
+            attachment,
+            status ->
+                status.fileSystem() == null
+                    || status.mountPoints().contains(mountPoint.toString()));
+    if (options.persistent()) {
+      PersistentMounts.SYSTEM.fstab().requireAvailable(mountPoint.toString());
+    }
+    if (context.dryRun()) {
+      return result(target, null);
+    }
+    authorize(target, isAttached);
+    if (attachment.directory() != null && Path.of(attachment.directory()).startsWith(mountPoint)) {
+      throw new StorageException.InvalidArgument(
+          "a mount at %s would hide the volume's own storage; choose another mount point"
+              .formatted(mountPoint));
+    }
+    // Any client that can write the volume controls the owner and mode of its files.
+    var flags =
+        Stream.concat(
+                Stream.of("nosuid", "nodev"),
+                options.options().stream().filter(FSTAB_OPTION.asMatchPredicate().negate()))
+            .toList();
+    var device =
+        VolumeMounter.mount(
+            attachment,
+            mountPoint,
+            flags,
+            attached -> fileSystem(target, options.fileSystem(), attached),
+            context::warn);
+    if (options.persistent()) {
+      persist(target, mountPoint, options.options());
+    }
+    return result(target, MountView.of(attachment, mountPoint.toString(), device.toString()));
   }
 
-  /// Unmounts a volume and detaches its device.
+  /// Attaches a volume as a plain block device, unless it is. A snapshot is read-only.
   ///
+  /// @throws StorageSystemException if the volume does not exist or is in use
+  /// @throws IOException if the caller is not root or declines, or it cannot be attached
+  public MountResult attach(StorageAddress address, boolean readOnly)
+      throws StorageSystemException, IOException {
+    var target =
+        new AttachmentResolver(context).resolve(address, Attachment.Purpose.DEVICE, readOnly);
+    boolean isAttached =
+        requireCompatible(target.attachment(), status -> status.fileSystem() == null);
+    if (context.dryRun()) {
+      return result(target, null);
+    }
+    authorize(target, isAttached);
+    var device = DeviceAttacher.SYSTEM.attach(target.attachment());
+    return result(target, MountView.of(target.attachment(), null, device.toString()));
+  }
+
+  /// Unmounts a volume everywhere and detaches it, whichever command or plug-in has attached it.
+  ///
+  /// @param what an address, a mount point or a device
   /// @param force whether to discard cached writes if the volume's server is not running
+  /// @param persistent whether to remove its line from fstab, even if it is not mounted
   /// @throws StorageSystemException if the address cannot be resolved
-  /// @throws IOException if the caller is not root, or the volume is busy or not mounted
-  public MountRecord unmount(StorageAddress address, boolean force)
+  /// @throws IOException if the caller is not root, or the volume is busy or not attached
+  public MountView unmount(String what, boolean force, boolean persistent)
       throws StorageSystemException, IOException {
-    var directory = directory(address);
-    var found =
-        directory.isPresent()
-            ? lookUp(directory.get(), address)
-            : Optional.of(find(address.system(), address));
-    var records = directory.orElseGet(() -> recordsOf(found.orElseThrow().volume()));
-    // A plain name is resolved among the mounts: a gateway directory has no credentials, and
-    // unmounting must work after the server has died.
-    var key =
-        found.isPresent()
-            ? found.get().volume().storedName()
-            : MountRecordStore.of(records).resolve(address.path());
-    var mounts = new VolumeMounter(records);
-    var mount =
-        mounts.find(
-            key, found.map(one -> MountRecord.displayName(key, one.snapshot())).orElse(key));
-    return context.dryRun() ? mount : mounts.umount(mount, force);
-  }
-
-  /// The directory of the address's pool, cluster or gateway.
-  private Optional<Path> directory(StorageAddress address)
-      throws StorageSystemException, IOException {
-    if (context.selector().paths().isSpecified()) {
-      throw new StorageException.Unsupported(
-          "mounting requires a pool, cluster or gateway directory; specify it with --dir or"
-              + " as the SYSTEM of the address");
+    var match = new AttachmentResolver(context).findAttached(what);
+    var status = match.status().orElse(null);
+    var entry = persistent ? fstabEntry(what, match).orElse(null) : null;
+    if (status == null && entry == null) {
+      throw new StorageException.NotFound(
+          "'%s' is not mounted or attached by Lumeo".formatted(HumanFormat.sanitize(match.name())));
     }
-    var system = address.system();
-    var named =
-        system.isEmpty() ? context.selector().directory() : StorageAddress.directoryOf(system);
-    if (named.isPresent()) {
-      return named;
-    }
-    return system.isEmpty()
-        ? Optional.of(PoolDirectoryLocator.defaultDirectory(context.environment().variables()))
-        : context.locator().locate(system).directory();
-  }
-
-  private MountResult mountByAddress(StorageAddress address, MountOptions options)
-      throws StorageSystemException, IOException {
-    var found = find(address.system(), address);
-    var request = request(found, state(IncompleteCopyValidator.check(found.volume())), options);
-    var records = recordsOf(found.volume());
-    var mounts = new VolumeMounter(records);
-    mounts.check(request);
-    MountRecord mount = null;
     if (!context.dryRun()) {
       VolumeMounter.requireRoot();
-      Files.createDirectories(records);
-      var attachments = new AttachmentService(context, null);
-      mount =
-          mounts.mount(
-              request, attachments.source(address.system(), found.volume(), request.readOnly()));
-    }
-    return new MountResult(request.displayName(), Optional.empty(), Optional.empty(), mount);
-  }
-
-  private MountResult mountServed(Path directory, StorageAddress address, MountOptions options)
-      throws StorageSystemException, IOException {
-    var gateway = GatewayDirectory.at(directory);
-    var found =
-        gateway.isPresent() && !gateway.get().hasCredentials()
-            ? lookUp(directory, address)
-            : Optional.of(find(StorageAddress.systemOf(directory), address));
-    var export = found.map(one -> one.volume().uuid()).orElse(address.path());
-    var state =
-        gateway.isPresent()
-            ? gateway.get().inspect(export)
-            : state(IncompleteCopyValidator.check(found.orElseThrow().volume()));
-    var socket = gateway.isPresent() ? gateway.get().socket().toString() : serverSocket(directory);
-    var request =
-        found.isPresent()
-            ? request(found.get(), state, options)
-            : request(export, null, socket + ":" + export, state, options);
-    var mounts = new VolumeMounter(directory);
-    mounts.check(request);
-    Optional<String> owner;
-    try (var trusted = TrustedDirectory.open(directory)) {
-      owner = trusted.foreignOwner();
-    }
-    MountRecord mount = null;
-    if (!context.dryRun()) {
-      if (owner.isPresent()) {
-        confirmForeign(directory, request, export, owner.get());
+      if (status != null) {
+        VolumeMounter.unmount(status.attachment().id(), force);
       }
-      VolumeMounter.requireRoot();
-      // At a gateway, the prefix would let this mount take over a volume that is in use.
-      var name = gateway.isPresent() ? export : NbdExportPrefix.RECONNECT + export;
-      mount = mounts.mount(request, VolumeSource.nbd(socket, name, request.readOnly()));
+      if (entry != null) {
+        PersistentMounts.SYSTEM.remove(entry.target());
+      }
     }
-    return new MountResult(request.displayName(), Optional.of(directory), owner, mount);
+    return status != null
+        ? MountView.of(
+            status.attachment(),
+            status.mountPoints().stream().findFirst().orElse(null),
+            status.device())
+        : new MountView(
+            Objects.requireNonNull(entry).source(), null, entry.target(), false, null, false);
   }
 
-  private static GatewayDirectory.ExportState state(Volume volume) {
-    var data = volume.data();
-    return new GatewayDirectory.ExportState(
-        volume.isSnapshot() || volume.readOnly(),
-        data == null || data.usedBytes() > 0 || volume.attributes().externalOrigin() != null);
-  }
-
-  private static VolumeMounter.MountRequest request(
-      NamedVolume found, GatewayDirectory.ExportState state, MountOptions options) {
-    return request(
-        found.volume().storedName(), found.snapshot(), found.volume().uuid(), state, options);
-  }
-
-  private static VolumeMounter.MountRequest request(
-      String name,
-      @Nullable String snapshot,
-      String attachment,
-      GatewayDirectory.ExportState state,
-      MountOptions options) {
-    return new VolumeMounter.MountRequest(
-        name,
-        snapshot,
-        attachment,
-        options.mountPoint().toAbsolutePath(),
-        options.fileSystem(),
-        options.readOnly() || state.readOnly(),
-        state.written(),
-        options.suid(),
-        options.dev());
-  }
-
-  private static Path recordsOf(Volume volume) {
-    return RECORDS.resolve(UUID.nameUUIDFromBytes(volume.pool().getBytes(UTF_8)).toString());
-  }
-
-  private static String serverSocket(Path directory) throws IOException {
-    var server =
-        RunningServerInfo.find(directory)
-            .orElseThrow(() ->
-                new StorageException.Failed(
-                    "no server is running for %s".formatted(directory),
-                    RemedyAction.SERVE_POOL
-                        .of(directory)
-                        .withInstruction("start one with '{command}'")));
-    if (server.nbdSocket() == null) {
-      throw new StorageException.Unsupported(
-          "the server of %s has no Unix socket; start it with --nbd unix".formatted(directory));
+  /// Checks that no volume is attached from a pool, whose metadata is about to be replaced.
+  ///
+  /// @throws StorageException.Busy if one is
+  public static void requireNoAttachment(Path directory) throws IOException {
+    var attached = LocalAttachmentController.SYSTEM.list(it -> it.isFrom(directory));
+    if (!attached.isEmpty()) {
+      throw new StorageException.Busy(
+          attached.getFirst().description(), attached.getFirst().releaseRemedy());
     }
-    return server.nbdSocket();
   }
 
-  /// A volume and, if it is a snapshot, its `VOLUME@SNAPSHOT`.
-  private record NamedVolume(Volume volume, @Nullable String snapshot) {}
+  private static Optional<FstabFile.Entry> fstabEntry(String what, AttachmentResolver.Match match)
+      throws IOException {
+    var mountPoint =
+        match.status().stream().flatMap(status -> status.mountPoints().stream()).findFirst();
+    return mountPoint.isEmpty() && match.uuid().isPresent()
+        ? PersistentMounts.SYSTEM.of(match.uuid().get())
+        : PersistentMounts.SYSTEM.at(
+            mountPoint.orElse(VolumeMounter.canonical(Path.of(what)).toString()));
+  }
 
-  private NamedVolume find(String system, StorageAddress address)
+  private void persist(Target target, Path mountPoint, List<String> options) throws IOException {
+    var all = new ArrayList<>(options);
+    var configuration =
+        ConfigurationFile.of(context.selector().configuration(), context.environment()).path();
+    if (target.directory().isEmpty() && Files.exists(configuration)) {
+      all.add("config=" + configuration.toAbsolutePath());
+    }
+    PersistentMounts.SYSTEM.add(target.address(), target.attachment(), mountPoint, all);
+  }
+
+  /// Returns whether the volume is attached already, for the same purpose.
+  private static boolean requireCompatible(
+      Attachment wanted, Predicate<AttachmentStatus> isReusable) throws IOException {
+    var status = LocalAttachmentController.SYSTEM.find(wanted.id()).orElse(null);
+    // The record of a logical volume outlives a plain `umount`, and holds nothing.
+    if (status == null || (status.attachment().isDirect() && status.fileSystem() == null)) {
+      return false;
+    }
+    var found = status.attachment();
+    if (found.purpose() != wanted.purpose()
+        || !Objects.equals(found.directory(), wanted.directory())
+        || !isReusable.test(status)) {
+      throw found.purpose() == Attachment.Purpose.MOUNT
+          ? new StorageException.AlreadyExists(status.description(), status.releaseRemedy())
+          : new StorageException.Busy(status.description(), status.releaseRemedy());
+    }
+    return true;
+  }
+
+  private void authorize(Target target, boolean isAttached)
       throws StorageSystemException, IOException {
-    return context.read(
-        system,
-        (_, names) -> {
-          var volume = names.volumeOrSnapshot(address.path());
-          return new NamedVolume(
-              volume,
-              names.ownerName(volume).map(owner -> owner + "@" + volume.name()).orElse(null));
-        });
+    var owner = foreignOwner(target);
+    if (owner.isPresent()) {
+      confirmForeign(target.directory().orElseThrow(), target.attachment(), owner.get());
+    }
+    VolumeMounter.requireRoot();
+    if (!isAttached
+        && target.volume() != null
+        && target.volume().open()
+        && !target.attachment().source().readOnly()) {
+      new AttachmentService(context, null)
+          .requireNoClient(target.address().system(), target.volume());
+    }
+  }
+
+  private static MountResult result(Target target, @Nullable MountView mount) throws IOException {
+    return new MountResult(
+        target.attachment().displayName(), target.directory(), foreignOwner(target), mount);
+  }
+
+  private static Optional<String> foreignOwner(Target target) throws IOException {
+    if (target.directory().isEmpty()) {
+      return Optional.empty();
+    }
+    try (var trusted = TrustedDirectory.open(target.directory().get())) {
+      return trusted.foreignOwner();
+    }
   }
 
   /// The kernel trusts file system metadata, which the pool's owner controls.
-  private void confirmForeign(
-      Path directory, VolumeMounter.MountRequest request, String export, String owner)
+  private void confirmForeign(Path directory, Attachment attachment, String owner)
       throws IOException {
     var warning =
         ("the pool in %s belongs to user %s, who could feed malicious data to the kernel"
                 + " while '%s' is mounted")
-            .formatted(directory, owner, request.displayName());
+            .formatted(directory, owner, attachment.displayName());
     if (!context.requester().prompts()) {
       context.warn(warning);
     }
     context.confirm(warning);
     var server = PoolServerClient.find(directory);
     if (server.isPresent() && GatewayDirectory.at(directory).isEmpty()) {
-      server.get().open(export).close(); // fails if another user serves the socket
+      server.get().open(attachment.id()).close(); // fails if another user serves the socket
     }
   }
 
-  /// Empty for a plain name, and for `VOLUME@SNAPSHOT` without credentials: the gateway resolves
-  /// these as export names.
-  private Optional<NamedVolume> lookUp(Path dir, StorageAddress address)
-      throws StorageSystemException, IOException {
-    var path = address.path();
-    if (!path.contains("@") && !path.contains("/")) {
-      return Optional.empty();
+  /// Returns the device's file system type, and formats a blank device if requested.
+  private static String fileSystem(Target target, @Nullable FileSystemType wanted, Path device)
+      throws IOException {
+    var name = target.attachment().displayName();
+    var signature = FILE_SYSTEMS.probe(device);
+    if (signature.isPresent()) {
+      return requireMountable(name, signature.get(), wanted);
     }
-    var gateway = GatewayDirectory.at(dir);
-    if (gateway.isPresent() && !gateway.get().hasCredentials()) {
-      if (!path.contains("/")) {
-        return Optional.empty();
-      }
+    if (target.attachment().source().readOnly()) {
+      throw new StorageException.ReadOnly(
+          "'%s' has no file system and is read-only; create the file system on a writable volume"
+              .formatted(name));
+    }
+    if (wanted == null) {
       throw new StorageException.InvalidArgument(
-          ("cannot resolve '%s' because you have no administrator credentials in %s; use"
-                  + " VOLUME or VOLUME@SNAPSHOT without a pool")
-              .formatted(path, dir));
+          "'%s' has no file system; create one with --fs ext4 or --fs xfs".formatted(name));
     }
-    return Optional.of(find(StorageAddress.systemOf(dir), address));
+    if (target.written()) {
+      throw new StorageException.AlreadyExists(
+          ("'%s' contains unrecognized data and will not be formatted; create a new volume,"
+                  + " or trim this one if the data is not needed")
+              .formatted(name));
+    }
+    FILE_SYSTEMS.format(device, wanted);
+    return wanted.typeName();
+  }
+
+  private static String requireMountable(String name, String found, @Nullable FileSystemType wanted)
+      throws StorageException {
+    var attach = RemedyAction.ATTACH_VOLUME.of(name);
+    if (found.equals(FileSystemInfo.ENCRYPTED)) {
+      throw new StorageException.InvalidArgument(
+          "'%s' is encrypted".formatted(name),
+          attach.withInstruction("get a device with '{command}', and unlock it with cryptsetup"));
+    }
+    if (found.equals("gpt") || found.equals("dos")) {
+      throw new StorageException.InvalidArgument(
+          "'%s' has partitions (%s)".formatted(name, found),
+          attach.withInstruction("get a device with '{command}', and mount one of its partitions"));
+    }
+    if (wanted != null && !found.equals(wanted.typeName())) {
+      throw new StorageException.AlreadyExists(
+          "'%s' already contains %s and will not be reformatted; omit --fs to mount it"
+              .formatted(name, found));
+    }
+    return found;
   }
 }

@@ -13,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 
 /// A client of the QEMU Machine Protocol (QMP). Not thread-safe.
@@ -50,6 +51,30 @@ final class QemuMonitor implements Closeable {
       }
     }
     throw new EOFException("QEMU exited during " + command);
+  }
+
+  /// The size of a block node.
+  long sizeBytes(String node) throws IOException {
+    for (var found : (List<?>) execute("query-named-block-nodes", Map.of("flat", true))) {
+      if (node.equals(Json.at(found, "node-name"))
+          && Json.at(found, "image", "virtual-size") instanceof Number size) {
+        return size.longValue();
+      }
+    }
+    throw new StorageException.Failed("QEMU has no block node " + node);
+  }
+
+  /// Formats an image with `blockdev-create`, and waits for that job.
+  void create(Map<String, ?> options) throws IOException {
+    execute("blockdev-create", Map.of("job-id", "create", "options", options));
+    Object job;
+    do {
+      job = ((List<?>) execute("query-jobs", Map.of())).getFirst();
+    } while (!"concluded".equals(Json.at(job, "status")));
+    execute("job-dismiss", Map.of("id", "create"));
+    if (Json.at(job, "error") instanceof String reason) {
+      throw new StorageException.Failed("QEMU cannot create an image: " + reason);
+    }
   }
 
   @Override

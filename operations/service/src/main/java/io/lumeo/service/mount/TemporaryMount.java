@@ -1,11 +1,12 @@
 package io.lumeo.service.mount;
 
 import io.lumeo.block.BlockDevice;
-import io.lumeo.block.FileDevice;
-import io.lumeo.block.OverlayDevice;
 import io.lumeo.block.SliceDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.filesystem.FileSystemTools;
+import io.lumeo.filesystem.MountEntry;
+import io.lumeo.filesystem.MountTable;
 import io.lumeo.nbd.server.TemporaryNbdServer;
 import java.io.Closeable;
 import java.io.IOException;
@@ -16,6 +17,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -27,13 +29,10 @@ import org.jspecify.annotations.Nullable;
 /// next one starts.
 public final class TemporaryMount implements Closeable {
   private static final DeviceAttacher DEVICES = DeviceAttacher.SYSTEM;
-  private static final FileSystemTools FILE_SYSTEMS = new FileSystemTools(DEVICES.tools());
+  private static final FileSystemTools FILE_SYSTEMS = DEVICES.fileSystems();
   private static final Path RECORDS = Path.of("/run/lumeo-temporary-mounts");
   private static final Set<String> FILE_SYSTEM_TYPES =
       Set.of("ext2", "ext3", "ext4", "xfs", "btrfs", "vfat", "exfat");
-
-  /// The largest XFS log.
-  private static final long SCRATCH_BYTES = 2L << 30;
 
   private final Deque<Closeable> resources = new ArrayDeque<>();
   private final Path record;
@@ -49,20 +48,15 @@ public final class TemporaryMount implements Closeable {
     directory = record.resolve("mount");
   }
 
-  /// Checks that the caller can mount.
-  ///
-  /// @throws StorageException.Denied if it is not root
-  public static void requireRoot() throws StorageException {
-    VolumeMounter.requireRoot();
-  }
-
   /// The partitions of a device by their numbers; without a partition table, the device itself as
   /// number 0.
   ///
   /// @throws IOException if the device cannot be attached or read
   public static NavigableMap<Integer, BlockDevice> partitions(BlockDevice device, int sectorBytes)
       throws IOException {
-    try (var attached = create(mount -> mount.serve(device))) {
+    try (var attached =
+        create(mount ->
+            DEVICES.attach(mount.attachment("", mount.serve(device), Attachment.Purpose.DEVICE)))) {
       var result =
           DEVICES
               .tools()
@@ -105,10 +99,7 @@ public final class TemporaryMount implements Closeable {
   /// @throws StorageException.InvalidArgument if the device has no supported file system
   public static TemporaryMount open(BlockDevice device, String name, @Nullable Path mountPoint)
       throws IOException {
-    return create(mount -> {
-      mount.serve(device);
-      mount.mount(name, mountPoint);
-    });
+    return create(mount -> mount.mount(name, mount.serve(device), mountPoint));
   }
 
   /// Attaches a volume read-only by its address, without mounting it.
@@ -116,7 +107,7 @@ public final class TemporaryMount implements Closeable {
   /// @throws IOException if it cannot be attached
   public static TemporaryMount attach(String address) throws IOException {
     return create(
-        mount -> DEVICES.attach(mount.record.toString(), new VolumeSource(address, true)));
+        mount -> DEVICES.attach(mount.attachment("", address, Attachment.Purpose.DEVICE)));
   }
 
   /// The block device.
@@ -155,28 +146,42 @@ public final class TemporaryMount implements Closeable {
     }
   }
 
-  private void serve(BlockDevice device) throws IOException {
-    var scratch = FileDevice.createTemporary(SCRATCH_BYTES);
-    resources.push(scratch);
-    var server =
-        TemporaryNbdServer.start(new OverlayDevice(device, scratch), record.resolve("nbd.sock"));
+  /// Returns the address of a server for the device.
+  private String serve(BlockDevice device) throws IOException {
+    var server = TemporaryNbdServer.start(device, record.resolve("nbd.sock"));
     resources.push(server);
-    DEVICES.attach(record.toString(), new VolumeSource(server.address(), false));
+    return server.address();
   }
 
-  /// The file system's author controls its modes, and what the kernel does after an error.
-  private void mount(String name, @Nullable Path mountPoint) throws IOException {
-    var type = FILE_SYSTEMS.probe(device()).orElse("no file system");
+  private Attachment attachment(String name, String address, Attachment.Purpose purpose)
+      throws IOException {
+    return Attachment.of(
+        record.toString(),
+        name,
+        null,
+        Optional.of(record),
+        purpose,
+        new VolumeSource(address, true));
+  }
+
+  /// The file system's author controls the modes of its files.
+  private void mount(String name, String address, @Nullable Path mountPoint) throws IOException {
+    directory = mountPoint == null ? directory : mountPoint;
+    VolumeMounter.mount(
+        attachment(name, address, Attachment.Purpose.MANAGED_MOUNT),
+        VolumeMounter.canonical(directory),
+        List.of("nosuid", "nodev"),
+        device -> supportedType(name, device),
+        _ -> {});
+  }
+
+  private static String supportedType(String name, Path device) throws IOException {
+    var type = FILE_SYSTEMS.probe(device).orElse("no file system");
     if (!FILE_SYSTEM_TYPES.contains(type)) {
       throw new StorageException.InvalidArgument(
           "%s contains %s, which Lumeo cannot mount".formatted(name, HumanFormat.sanitize(type)));
     }
-    directory = Files.createDirectories(mountPoint == null ? directory : mountPoint);
-    FILE_SYSTEMS.mount(
-        device(),
-        type,
-        directory,
-        List.of(type.startsWith("ext") ? "ro,errors=remount-ro" : "ro", "nosuid", "nodev"));
+    return type;
   }
 
   private static void removeLeftovers() throws IOException {
@@ -195,10 +200,8 @@ public final class TemporaryMount implements Closeable {
   private static void remove(Path record) throws IOException {
     var device = DEVICES.device(record.toString());
     for (var mount :
-        device.isEmpty() ? List.<MountTable.Entry>of() : MountTable.read().of(device.get())) {
-      DEVICES
-          .tools()
-          .runChecked("mount", List.of("umount", "--lazy", "--no-canonicalize", mount.directory()));
+        device.isEmpty() ? List.<MountEntry>of() : MountTable.read().of(device.get())) {
+      FILE_SYSTEMS.unmountLazily(mount.target());
     }
     try {
       DEVICES.detach(record.toString());

@@ -1,102 +1,39 @@
 package io.lumeo.service.mount;
 
 import io.lumeo.block.StorageException;
+
+/// Attaches, checks and mounts volumes on this host, for commands, fstab and plug-ins. Requires
+// root. Thread-safe.
 import io.lumeo.block.TrustedDirectory;
-import io.lumeo.problem.Remedy;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.filesystem.FileSystemTools;
+import io.lumeo.filesystem.MountTable;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.FileSystemInfo;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 
-/// Mounts and unmounts volumes for `lumeo volume mount`, and records the mounts in a directory.
 final class VolumeMounter {
   private static final DeviceAttacher DEVICES = DeviceAttacher.SYSTEM;
-  private static final FileSystemTools FILE_SYSTEMS = new FileSystemTools(DEVICES.tools());
+  private static final LocalAttachmentController ATTACHMENTS = LocalAttachmentController.SYSTEM;
+  private static final FileSystemTools FILE_SYSTEMS = DEVICES.fileSystems();
 
-  private final Path directory;
-  private final MountRecordStore records;
+  /// More than ext4 leaves unused at the end of a device.
+  private static final long MIN_OFFLINE_GROWTH_BYTES = 16L << 20;
 
-  /// Creates a mounter that keeps its records in `directory`, usually that of a pool or gateway.
-  VolumeMounter(Path directory) {
-    this.directory = directory;
-    this.records = MountRecordStore.of(directory);
+  /// Decides what is mounted from a device, and may format it.
+  @FunctionalInterface
+  interface ContentPolicy<E extends Exception> {
+    /// Returns the type of the file system.
+    String prepare(Path device) throws E, IOException;
   }
 
-  /// A request to mount a volume.
-  ///
-  /// @param name the key of the mount record: the stored name, or `VOLUME@SNAPSHOT` if there are no
-  ///   credentials to resolve it
-  /// @param snapshot `VOLUME@SNAPSHOT`; null for a volume, or if it is unknown
-  /// @param attachment the name of its attachment
-  /// @param written whether the volume contains any data or has an external origin
-  /// @param suid whether set-user-ID bits and file capabilities take effect
-  /// @param dev whether device files can be opened
-  record MountRequest(
-      String name,
-      @Nullable String snapshot,
-      String attachment,
-      Path mountPoint,
-      @Nullable FileSystemType fileSystem,
-      boolean readOnly,
-      boolean written,
-      boolean suid,
-      boolean dev) {
-    String displayName() {
-      return MountRecord.displayName(name, snapshot);
-    }
-  }
-
-  /// Mounts the volume. A failure leaves nothing behind but the mount point.
-  MountRecord mount(MountRequest request, VolumeSource source) throws IOException {
-    clearLeftovers(request.name());
-    var attached = DEVICES.device(request.attachment());
-    if (attached.isPresent()) {
-      throw new StorageException.Busy(
-          "'%s' is attached as %s, probably for a container; stop that first, or mount a snapshot"
-              .formatted(request.displayName(), attached.get()));
-    }
-    var mountPoint = Files.createDirectories(request.mountPoint()).toRealPath();
-    var mount =
-        records.write(
-            new MountRecord(
-                request.name(),
-                request.snapshot(),
-                mountPoint.toString(),
-                request.readOnly(),
-                request.attachment()));
-    try {
-      var device = DEVICES.attach(mount.attachment(), source);
-      var type = fileSystem(request, device);
-      FILE_SYSTEMS.mount(device, type, mountPoint, options(request, type));
-      return mount;
-    } catch (IOException e) {
-      undoAfter(e, request.name());
-      throw e;
-    }
-  }
-
-  /// Checks that the mount point is valid, and that the volume is not mounted.
-  void check(MountRequest request) throws IOException {
-
-    if (Files.exists(request.mountPoint(), LinkOption.NOFOLLOW_LINKS)
-        && !Files.isDirectory(request.mountPoint())) {
-      throw new StorageException.InvalidArgument(
-          "%s is not a directory; choose another mount point".formatted(request.mountPoint()));
-    }
-    var mountedAt = mountPoint(request.name());
-    if (mountedAt.isPresent()) {
-      throw new StorageException.AlreadyExists(
-          "'%s' is mounted at %s".formatted(request.displayName(), mountedAt.get()),
-          unmountRemedy(request.displayName(), directory)
-              .withInstruction("unmount it first with '{command}'"));
-    }
-  }
+  private VolumeMounter() {}
 
   static void requireRoot() throws StorageException {
     if (!TrustedDirectory.callerIsRoot()) {
@@ -105,137 +42,204 @@ final class VolumeMounter {
     }
   }
 
-  /// The volume's mount point, if Lumeo has mounted it.
-  Optional<String> mountPoint(String name) throws IOException {
-    var found = records.read(name);
-    return found.isPresent() && isMounted(found.get())
-        ? found.map(MountRecord::mountPoint)
-        : Optional.empty();
-  }
-
-  /// Leftovers of an interrupted mount would block the next.
-  private void clearLeftovers(String name) throws IOException {
-    var left = records.read(name);
-    if (left.isPresent()) {
-      undo(left.get());
-    }
-  }
-
-  private void undoAfter(IOException failure, String name) {
-    try {
-      clearLeftovers(name);
-    } catch (IOException e) {
-      failure.addSuppressed(e);
-    }
-  }
-
-  /// Returns the device's file system type, and formats a blank device if requested.
-  private static String fileSystem(MountRequest request, Path device) throws IOException {
-    var signature = FILE_SYSTEMS.probe(device);
-    var wanted = request.fileSystem();
-    if (signature.isPresent()) {
-      var found = signature.get();
-
-      if (found.equals(FileSystemInfo.ENCRYPTED)) {
-        throw new StorageException.InvalidArgument(
-            ("'%s' is encrypted; attach it with nbd-client, unlock it with cryptsetup and"
-                    + " mount the unlocked device")
-                .formatted(request.displayName()));
-      }
-      if (found.equals("gpt") || found.equals("dos")) {
-        throw new StorageException.InvalidArgument(
-            "'%s' has partitions (%s); attach it with nbd-client and mount one of them, such as /dev/nbd0p1"
-                .formatted(request.displayName(), found));
-      }
-      if (wanted != null && !found.equals(wanted.typeName())) {
-        throw new StorageException.AlreadyExists(
-            "'%s' already contains %s and will not be reformatted; omit --fs to mount it"
-                .formatted(request.displayName(), found));
-      }
-      return found;
-    }
-    if (request.readOnly()) {
-      throw new StorageException.ReadOnly(
-          "'%s' has no file system and is read-only; create the file system on a writable volume"
-              .formatted(request.displayName()));
-    }
-    if (wanted == null) {
-      throw new StorageException.InvalidArgument(
-          "'%s' has no file system; create one with --fs ext4 or --fs xfs"
-              .formatted(request.displayName()));
-    }
-    if (request.written()) {
-      throw new StorageException.AlreadyExists(
-          ("'%s' contains unrecognized data and will not be formatted; create a new volume,"
-                  + " or trim this one if the data is not needed")
-              .formatted(request.displayName()));
-    }
-    FILE_SYSTEMS.format(device, wanted);
-    return wanted.typeName();
-  }
-
-  private static List<String> options(MountRequest request, String type) {
-    // Any client that can write the volume controls the owner and mode of its files.
-    var options =
-        new ArrayList<>(
-            List.of(request.suid() ? "suid" : "nosuid", request.dev() ? "dev" : "nodev"));
-    if (request.readOnly()) {
-      options.add("ro");
-      // A snapshot of a mounted file system has a journal to replay, which takes writing.
-      switch (type) {
-        case "ext3", "ext4" -> options.add("noload");
-        case "xfs" -> options.add("norecovery");
-        default -> {}
-      }
-    }
-    return options;
-  }
-
-  /// Unmounts the volume and detaches its device.
+  /// Mounts a volume, unless it is mounted there and works. A writable file system is checked
+  /// first, and grown to fill the volume. A failure leaves nothing behind but the mount point.
   ///
-  /// @param force whether to discard cached writes if the server is not running
-  MountRecord umount(MountRecord mount, boolean force) throws IOException {
+  /// @param mountPoint a [canonical][#canonical] path
+  /// @param warnings receives what went wrong without preventing the mount
+  /// @return the device
+  static <E extends Exception> Path mount(
+      Attachment attachment,
+      Path mountPoint,
+      List<String> options,
+      ContentPolicy<E> content,
+      Consumer<String> warnings)
+      throws E, IOException {
+    try (var _ = DEVICES.lockSequence(attachment.id())) {
+      releaseIfUnusable(attachment.id(), mountPoint, warnings);
+      var existing = DEVICES.device(attachment.id());
+      var table = MountTable.read();
+      var mounted = table.at(mountPoint.toString());
+      if (mounted.isPresent()
+          && (existing.isEmpty() || !table.of(existing.get()).contains(mounted.get()))) {
+        throw new StorageException.AlreadyExists(
+            "something else is mounted at %s; unmount it first".formatted(mountPoint));
+      }
+      var device = DEVICES.attach(attachment);
+      try {
+        if (mounted.isEmpty()) {
+          mountDevice(attachment, device, content.prepare(device), mountPoint, options, warnings);
+        }
+      } catch (Exception e) {
+        try (Closeable _ = existing.isEmpty() ? () -> DEVICES.detach(attachment.id()) : null) {
+          throw e;
+        }
+      }
+      if (attachment.purpose() == Attachment.Purpose.MOUNT) {
+        DEVICES.detachWhenUnused(attachment, device);
+      }
+      return device;
+    }
+  }
+
+  /// Releases a dead mount that has no user, and what an interrupted command has left.
+  private static void releaseIfUnusable(String id, Path mountPoint, Consumer<String> warnings)
+      throws IOException {
+    var status = ATTACHMENTS.find(id).orElse(null);
+    if (status == null) {
+      return;
+    }
+    var fileSystem = status.fileSystem();
+    if (fileSystem == null
+        && status.attachment().purpose() == Attachment.Purpose.MOUNT
+        && DeviceAttacher.isUnclaimed(Path.of(status.device()))) {
+      DEVICES.detach(id);
+    } else if (fileSystem != null && status.is(FileSystemInfo.MountState.FAILED)) {
+      var failure =
+          "the mount of '%s' has failed: %s"
+              .formatted(status.attachment().displayName(), fileSystem.problem());
+      var other =
+          status.mountPoints().stream()
+              .filter(path -> !isPropagated(path, mountPoint.toString()))
+              .findFirst();
+      if (other.isPresent()) {
+        throw new StorageException.Busy(
+            "%s; it is replaced once %s is unmounted".formatted(failure, other.get()));
+      }
+      release(status, false);
+      warnings.accept(failure + "; mounting it again");
+    }
+  }
+
+  private static void mountDevice(
+      Attachment attachment,
+      Path device,
+      String type,
+      Path mountPoint,
+      List<String> options,
+      Consumer<String> warnings)
+      throws IOException {
+    boolean writable = !attachment.source().readOnly();
+    long unusedBytes = 0;
+    if (writable && !options.contains("ro") && DeviceAttacher.isUnclaimed(device)) {
+      requireConsistent(attachment, device, type);
+      unusedBytes = FILE_SYSTEMS.unusedDeviceBytes(device);
+    }
+    boolean growsOnline = FILE_SYSTEMS.growthObstacle(type).isEmpty();
+    if (!growsOnline && unusedBytes >= MIN_OFFLINE_GROWTH_BYTES) {
+      tryToGrow(() -> FILE_SYSTEMS.growUnmountedExt(device), warnings);
+    }
+    Files.createDirectories(mountPoint);
+    FILE_SYSTEMS.mount(
+        device,
+        type,
+        writable,
+        mountPoint,
+        writable ? options : Stream.concat(options.stream(), Stream.of("ro")).toList());
+    if (growsOnline && unusedBytes > 0) {
+      tryToGrow(() -> ATTACHMENTS.grow(attachment.id(), 0, true), warnings);
+    }
+  }
+
+  /// Checks an unmounted file system before it is mounted writable.
+  ///
+  /// @throws StorageException.Damaged if it needs a manual repair
+  static void requireConsistent(Attachment attachment, Path device, String type)
+      throws IOException {
+    var errors = FILE_SYSTEMS.repair(device, type);
+    if (errors.isPresent()) {
+      throw new StorageException.Damaged(
+          "the file system of '%s' has errors that need a manual repair (%s)"
+              .formatted(attachment.displayName(), errors.get()),
+          RemedyAction.ATTACH_VOLUME
+              .of(attachment.displayName())
+              .withInstruction(
+                  "take a snapshot, get a device with '{command}', and run e2fsck on it"));
+    }
+  }
+
+  private interface Growth {
+    void run() throws IOException;
+  }
+
+  /// A full pool must not keep a volume from being mounted.
+  private static void tryToGrow(Growth growth, Consumer<String> warnings) {
+    try {
+      growth.run();
+    } catch (IOException e) {
+      warnings.accept("the file system does not fill its volume: " + e.getMessage());
+    }
+  }
+
+  /// Removes all mounts of an attachment, and detaches it.
+  ///
+  /// @param force whether to discard cached writes if its server is not running
+  /// @throws StorageException.Busy if a program or container uses it
+  static void unmount(String id, boolean force) throws IOException {
     requireRoot();
-    var problem = isMounted(mount) ? DEVICES.problem(mount.attachment()) : Optional.<String>empty();
+    try (var _ = DEVICES.lockSequence(id)) {
+      var status = ATTACHMENTS.find(id);
+      if (status.isPresent()) {
+        release(status.get(), force);
+      }
+    }
+  }
+
+  private static void release(AttachmentStatus status, boolean force) throws IOException {
+    var attachment = status.attachment();
+    var device = Path.of(status.device());
+    requireNoContainer(status);
+    DEVICES.recover(attachment);
+    var problem = DEVICES.problem(attachment);
     if (problem.isPresent()) {
-      if (!force) {
+      boolean mayHaveWrites =
+          !attachment.source().readOnly() && !status.is(FileSystemInfo.MountState.FAILED);
+      if (mayHaveWrites && !force) {
         throw new StorageException.Busy(
             "cannot flush '%s': %s; start its server, or discard unwritten data with --force"
-                .formatted(mount.displayName(), problem.get()));
+                .formatted(attachment.displayName(), problem.get()));
       }
-      DEVICES.abort(mount.attachment());
-      FILE_SYSTEMS.unmount(mount.mountPoint());
+      DEVICES.abort(attachment.id());
     }
-    undo(mount);
-    return mount;
-  }
-
-  /// Returns the mount record with this key. `name` is for the error message.
-  MountRecord find(String key, String name) throws IOException {
-    return records
-        .read(key)
-        .orElseThrow(() ->
-            new StorageException.NotFound(
-                "'%s' is not mounted by '%s'"
-                    .formatted(name, RemedyAction.MOUNT_VOLUME.of().command())));
-  }
-
-  /// Undoes the steps in reverse order, skipping those that are not in effect.
-  private void undo(MountRecord mount) throws IOException {
-    if (isMounted(mount)) {
-      FILE_SYSTEMS.unmount(mount.mountPoint());
+    ATTACHMENTS.thawIfAbandoned(attachment.id(), device);
+    for (var mountPoint : status.mountPoints().reversed()) {
+      var table = MountTable.read();
+      // An earlier unmount may have propagated to it, or another file system may cover it.
+      if (table.at(mountPoint).filter(table.of(device)::contains).isPresent()) {
+        FILE_SYSTEMS.unmount(mountPoint);
+      }
     }
-    DEVICES.detach(mount.attachment());
-    records.remove(mount.volume());
+    DEVICES.detach(attachment.id());
   }
 
-  private static boolean isMounted(MountRecord mount) throws IOException {
-    var device = DEVICES.device(mount.attachment());
-    return device.isPresent() && MountTable.read().at(mount.mountPoint(), device.get()).isPresent();
+  /// Unmounting on the host would succeed, and leave the container's mount unmonitored.
+  private static void requireNoContainer(AttachmentStatus status) throws IOException {
+    for (var namespace : MountTable.readOtherNamespaces().entrySet()) {
+      for (var mount : namespace.getValue().of(Path.of(status.device()))) {
+        if (status.mountPoints().stream().noneMatch(own -> isPropagated(mount.target(), own))) {
+          throw new StorageException.Busy(
+              "'%s' is in use at %s in the container of process %s; stop that first"
+                  .formatted(
+                      status.attachment().displayName(),
+                      HumanFormat.sanitize(mount.target()),
+                      namespace.getKey().getName(1)));
+        }
+      }
+    }
   }
 
-  /// Unmounts the volume, from any working directory.
-  static Remedy unmountRemedy(String volume, Path directory) {
-    return RemedyAction.UNMOUNT_VOLUME.of(volume, directory.toAbsolutePath().normalize());
+  /// Mount propagation also shows a mount below each bind mount of one of its ancestors.
+  static boolean isPropagated(String mountPoint, String original) {
+    return mountPoint.endsWith(
+        original.substring(Math.max(0, original.lastIndexOf('/', original.lastIndexOf('/') - 1))));
+  }
+
+  /// The path as the mount table has it. It need not exist, and may be a dead mount.
+  static Path canonical(Path path) throws IOException {
+    var absolute = path.toAbsolutePath();
+    var parent = absolute.getParent();
+    return parent == null || Files.exists(absolute)
+        ? absolute.toRealPath()
+        : canonical(parent).resolve(absolute.getFileName()).normalize();
   }
 }

@@ -3,6 +3,7 @@ package io.lumeo.service.mount;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.json.Json;
+import io.lumeo.filesystem.ExternalToolRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -28,6 +29,7 @@ record VolumeProxy(Path directory, ExternalToolRunner tools) {
   private static final String PROGRAM = "qemu-storage-daemon";
   private static final String VOLUME_NODE = "volume";
   private static final String CLIENT_NODE = "client";
+  private static final String OVERLAY_NODE = "overlay";
   private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration POLL = Duration.ofMillis(5);
 
@@ -42,16 +44,16 @@ record VolumeProxy(Path directory, ExternalToolRunner tools) {
   }
 
   /// Starts the daemon, and returns when [#file] is usable.
-  void startFuse(VolumeSource source) throws IOException {
+  void startFuse(Attachment attachment) throws IOException {
     Files.createFile(file());
     var export = Map.of("type", "fuse", "mountpoint", file().toString(), "allow-other", "off");
-    start(source, List.of(), export);
+    start(attachment, List.of(), export);
   }
 
   /// Starts the daemon, and returns when [#socket] is usable.
-  void startNbd(VolumeSource source) throws IOException {
+  void startNbd(Attachment attachment) throws IOException {
     var server = List.of("--nbd-server", "addr.type=unix,addr.path=" + socket());
-    start(source, server, Map.of("type", "nbd", "name", ""));
+    start(attachment, server, Map.of("type", "nbd", "name", ""));
   }
 
   boolean isRunning() throws IOException {
@@ -91,28 +93,70 @@ record VolumeProxy(Path directory, ExternalToolRunner tools) {
     }
   }
 
-  private void start(VolumeSource source, List<String> server, Map<String, String> exportOptions)
+  private void start(Attachment attachment, List<String> server, Map<String, String> exportOptions)
       throws IOException {
-    tools.requireInstalled(PACKAGE, PROGRAM);
+    var source = attachment.source();
+    launch(source, server);
     var export = new HashMap<String, Object>(exportOptions);
-    export.putAll(Map.of("id", "export", "node-name", VOLUME_NODE, "writable", !source.readOnly()));
-    var command = new ArrayList<String>();
-    if (Files.isDirectory(Path.of("/run/systemd/system"))) {
-      // Stopping a service or a container kills every process in its control group.
-      command.addAll(List.of("systemd-run", "--scope", "--quiet", "--collect"));
-      // At shutdown, units stop in the reverse order.
-      command.add("--property=After=lumeo-server.service lumeofs-gateway.service network.target");
-      command.add("--property=Before=containerd.service docker.service kubelet.service");
+    export.putAll(
+        Map.of(
+            "id",
+            "export",
+            "node-name",
+            VOLUME_NODE,
+            "writable",
+            attachment.hasOverlay() || !source.readOnly()));
+    try (var monitor = QemuMonitor.connect(monitor())) {
+      monitor.execute(
+          "blockdev-add",
+          attachment.hasOverlay() ? overlayNode(monitor) : volumeNode(source, CLIENT_NODE));
+      monitor.execute("block-export-add", export);
+    } catch (IOException e) {
+      kill();
+      throw e;
     }
+  }
+
+  /// A node that keeps its writes in a temporary file. A restarted daemon reuses the file.
+  private Map<String, Object> overlayNode(QemuMonitor monitor) throws IOException {
+    var file = directory.resolve("overlay.qcow2");
+    boolean isNew = file.toFile().createNewFile();
+    monitor.execute(
+        "blockdev-add",
+        Map.of("driver", "file", "node-name", OVERLAY_NODE, "filename", file.toString()));
+    if (isNew) {
+      monitor.create(
+          Map.of(
+              "driver",
+              "qcow2",
+              "file",
+              OVERLAY_NODE,
+              "size",
+              monitor.sizeBytes(CLIENT_NODE),
+              "extended-l2",
+              true));
+    }
+    return Map.of(
+        "driver", "qcow2", "node-name", VOLUME_NODE, "file", OVERLAY_NODE, "backing", CLIENT_NODE);
+  }
+
+  private void launch(VolumeSource source, List<String> server) throws IOException {
+    tools.requireInstalled(PACKAGE, PROGRAM);
+    // At shutdown, units stop in the reverse order.
+    var command =
+        new ArrayList<>(
+            ExternalToolRunner.ownScope(
+                "After=lumeo-server.service lumeofs-gateway.service network.target",
+                "Before=containerd.service docker.service kubelet.service"));
     command.add("env");
     command.addAll(source.environment());
     command.addAll(List.of(PROGRAM, "--daemonize", "--pidfile", pidFile().toString()));
     command.addAll(List.of("--blockdev", Json.writeString(source.blockdev(CLIENT_NODE))));
-    command.addAll(List.of("--blockdev", Json.writeString(volumeNode(source, CLIENT_NODE))));
+
     command.addAll(List.of("--chardev", "socket,id=qmp,server=on,wait=off,path=" + monitor()));
     command.addAll(List.of("--monitor", "chardev=qmp"));
     command.addAll(server);
-    command.addAll(List.of("--export", Json.writeString(export)));
+
     var result = tools.run(PACKAGE, command);
     if (result.exitCode() != 0) {
       // QEMU repeats the failing option before the reason.

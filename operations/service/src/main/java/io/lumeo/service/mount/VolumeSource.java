@@ -3,11 +3,18 @@ package io.lumeo.service.mount;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.common.UnixSockets;
+import io.lumeo.nbd.NbdContentId;
 import io.lumeo.nbd.NbdExportPrefix;
+import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.storage.naming.RbdAddress;
 import io.lumeo.storage.naming.VolumeTags;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
+import java.net.UnixDomainSocketAddress;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.HashMap;
@@ -16,13 +23,19 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /// The origin of an attached device's data.
 ///
 /// @param address a block device, an NBD URI without TLS, or an [RbdAddress]
-record VolumeSource(String address, boolean readOnly) {
+/// @param generation that of the volume's [NbdContentId] when it was attached; null if unknown
+public record VolumeSource(String address, boolean readOnly, @Nullable Long generation) {
   private static final Pattern UNIX = Pattern.compile("nbd\\+unix:///([^?]*)\\?socket=(.+)");
   private static final Pattern TCP = Pattern.compile("nbd://\\[?([^/\\]]+)]?:(\\d+)/(.*)");
+
+  VolumeSource(String address, boolean readOnly) {
+    this(address, readOnly, null);
+  }
 
   /// An export of the NBD server at a Unix socket.
   static VolumeSource nbd(String socket, String export, boolean readOnly) {
@@ -55,6 +68,64 @@ record VolumeSource(String address, boolean readOnly) {
         readOnly);
   }
 
+  /// Returns this source for the volume's current content only: after a rollback, its I/O fails.
+  VolumeSource pinned() throws IOException {
+    var export = export().orElse(null);
+    try {
+      return export == null
+          ? this
+          : new VolumeSource(
+              address,
+              readOnly,
+              NbdClient.identify(export.server(), export.name())
+                  .map(NbdContentId::generation)
+                  .orElse(null));
+    } catch (IOException e) {
+      throw new StorageException.Failed("cannot attach %s: %s".formatted(address, e.getMessage()));
+    }
+  }
+
+  /// Whether a new connection would get this size. A gateway learns it with its next heartbeat.
+  boolean hasGrownTo(long sizeBytes) throws IOException {
+    var export = export().orElse(null);
+    if (export == null) {
+      return true;
+    }
+    try (var client = NbdClient.connect(export.server(), export.name())) {
+      return client.sizeBytes() >= sizeBytes;
+    }
+  }
+
+  /// @param name without a prefix
+  private record Export(SocketAddress server, String name) {}
+
+  private Optional<Export> export() {
+    var unix = UNIX.matcher(address);
+    var tcp = TCP.matcher(address);
+    if (unix.matches()) {
+      return Optional.of(
+          new Export(UnixDomainSocketAddress.of(unix.group(2)), withoutPrefix(unix.group(1))));
+    }
+    return tcp.matches()
+        ? Optional.of(
+            new Export(
+                new InetSocketAddress(tcp.group(1), Integer.parseInt(tcp.group(2))),
+                withoutPrefix(tcp.group(3))))
+        : Optional.empty();
+  }
+
+  private static String withoutPrefix(String encoded) {
+    var name = URLDecoder.decode(encoded, UTF_8);
+    return name.substring(name.lastIndexOf('/') + 1);
+  }
+
+  /// The reason why I/O waits for its server, if that is on this host.
+  Optional<String> serverProblem() {
+    return socket()
+        .filter(socket -> !UnixSockets.isListening(socket))
+        .map("no server is listening on %s"::formatted);
+  }
+
   boolean isDevice() {
     return address.startsWith("/");
   }
@@ -76,6 +147,8 @@ record VolumeSource(String address, boolean readOnly) {
     } else if (tcp.matches()) {
       var server = Map.of("type", "inet", "host", tcp.group(1), "port", tcp.group(2));
       options.putAll(nbdOptions(server, tcp.group(3)));
+    } else if (isDevice()) {
+      options.putAll(Map.of("driver", "host_device", "filename", address));
     } else {
       options.putAll(rbdOptions(RbdAddress.parse(address).orElseThrow(this::unsupported)));
     }
@@ -89,14 +162,15 @@ record VolumeSource(String address, boolean readOnly) {
         .toList();
   }
 
-  private static Map<String, Object> nbdOptions(Map<String, String> server, String export) {
+  private Map<String, Object> nbdOptions(Map<String, String> server, String export) {
     return Map.of(
         "driver",
         "nbd",
         "server",
         server,
         "export",
-        URLDecoder.decode(export, UTF_8),
+        (generation == null ? "" : NbdExportPrefix.GENERATION + generation + "/")
+            + URLDecoder.decode(export, UTF_8),
         "reconnect-delay",
         VolumeProxy.RECONNECT_SECONDS);
   }

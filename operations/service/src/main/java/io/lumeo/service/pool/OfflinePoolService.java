@@ -13,6 +13,7 @@ import io.lumeo.service.client.PoolServerClient;
 import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.local.PoolLocation;
+import io.lumeo.service.mount.MountService;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.thin.repair.OfflineMetadataTools;
 import io.lumeo.thin.repair.PoolMetadataCheckReport;
@@ -212,6 +213,9 @@ public record OfflinePoolService(LocalServiceContext context, PoolLocation pool)
                     return report;
                   });
       if (into == null) {
+        if (pool.isDirectory()) {
+          MountService.requireNoAttachment(pool.directory());
+        }
         context.confirm("%s (%s)".formatted(warning, losses(report)));
         return audit().run(pool, "pool." + verb, install);
       }

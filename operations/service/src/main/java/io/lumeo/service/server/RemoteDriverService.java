@@ -8,6 +8,7 @@ import io.lumeo.service.client.InventoryPage;
 import io.lumeo.service.client.RemoteDriverMessages.DriverDetails;
 import io.lumeo.service.client.RemoteDriverMessages.UnfinishedPlans;
 import io.lumeo.service.client.RemoteDriverMessages.UnmodifiedExtents;
+import io.lumeo.service.mount.AttachmentAwareStorageSystem;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
@@ -159,8 +160,10 @@ public final class RemoteDriverService {
     }
   }
 
-  /// The client is a separate installation, so the system is not scoped to this one.
+  /// The client is a separate installation, so the system is not scoped to this one. It also
+  /// freezes and grows file systems itself.
   private StorageSystem system(String name) throws IOException {
-    return InstallationId.unscoped(systems.served(name).setup().system());
+    return AttachmentAwareStorageSystem.driverOf(
+        InstallationId.unscoped(systems.served(name).setup().system()));
   }
 }

@@ -75,8 +75,7 @@ public record ResolvedSnapshot(
   SnapshotOperations operations(ServiceContext context, StateDatabaseSession workspace)
       throws IOException {
     var author = context.author();
-    var changes =
-        workspace.changes().guardedBy(ManualChangeChecks.of(context, host, configuration));
+    var changes = workspace.changes().guardedBy(ManualChangeChecks.of(context, configuration));
     return new SnapshotOperations(changes, workspace.recorder(), author.actor(), author.source());
   }
 }

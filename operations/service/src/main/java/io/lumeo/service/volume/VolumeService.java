@@ -225,7 +225,9 @@ public record VolumeService(ServiceContext context) {
     }
     long bytes = wanted.size().applyTo(volume.sizeBytes());
     var later =
-        volume.open() ? "; connected clients see the new size after reopening the volume" : "";
+        volume.open() && volume.fileSystem() == null
+            ? "; connected clients see the new size after reopening the volume"
+            : "";
     var summary =
         "volume '%s' resized to %s%s"
             .formatted(volume.name(), HumanFormat.flooredBytes(bytes), later);
@@ -253,8 +255,8 @@ public record VolumeService(ServiceContext context) {
     return bytes > volume.sizeBytes() && grow == null && mayHideFileSystem
         ? changes.withHints(
             Remedy.manual(
-                "any file system on the volume keeps its size; unmount and mount it, then run resize2fs or"
-                    + " xfs_growfs"))
+                "an ext4 or XFS file system on it grows when Lumeo mounts it; grow any other content"
+                    + " where it is used"))
         : changes;
   }
 

@@ -1,9 +1,11 @@
 package io.lumeo.storage.plan;
 
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.NotFound;
 import java.util.List;
+import java.util.stream.Stream;
 
 /// The ordered steps that apply a change, computed before anything is modified.
 ///
@@ -46,6 +48,12 @@ public record Plan(
   /// @param arguments the exact argument vector; empty if the step is not a command
   /// @param undo the argument vector that undoes it; empty if there is none
   public record Step(String title, List<String> arguments, List<String> undo) {}
+
+  /// A copy with an additional warning.
+  public Plan withWarning(String warning) {
+    return JsonRecordMapper.with(
+        this, "warnings", Stream.concat(warnings.stream(), Stream.of(warning)).toList());
+  }
 
   /// True if there is nothing to do.
   public boolean isEmpty() {

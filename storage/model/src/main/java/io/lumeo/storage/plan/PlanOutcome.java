@@ -20,6 +20,8 @@ public record PlanOutcome(
     @Nullable String backup,
     SizeDiff difference) {
 
+  private static final String WARNING = "warning: ";
+
   /// An outcome without a backup or measurements.
   public PlanOutcome(
       String plan,
@@ -41,6 +43,16 @@ public record PlanOutcome(
     var all = new ArrayList<>(effects);
     all.add(effect);
     return new PlanOutcome(plan, result, volumes, all, pending, backup, difference);
+  }
+
+  /// A copy with an effect that is shown even where a summary replaces the others.
+  public PlanOutcome withWarning(String warning) {
+    return withEffect(WARNING + warning);
+  }
+
+  /// The effects that are [warnings][#withWarning].
+  public List<String> warningLines() {
+    return effects.stream().filter(effect -> effect.startsWith(WARNING)).toList();
   }
 
   public enum Result {

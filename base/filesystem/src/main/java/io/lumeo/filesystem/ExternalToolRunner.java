@@ -1,6 +1,8 @@
-package io.lumeo.service.mount;
+package io.lumeo.filesystem;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.common.text.HumanFormat;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
@@ -9,20 +11,63 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// Runs external programs.
-final class ExternalToolRunner {
+/// Runs the programs that act on this host's devices. Unlike a [CommandRunner], it has no timeout,
+/// because killing a repair or a resize does more harm than waiting. Thread-safe.
+public final class ExternalToolRunner {
   /// The exit codes of a program that SIGINT or SIGTERM has ended.
   private static final Set<Integer> INTERRUPTED = Set.of(130, 143);
 
   /// A program's exit code and output.
-  record ToolResult(int exitCode, String output) {}
+  public record ToolResult(int exitCode, String output) {
+    private static final int MAX_REASON_LINES = 4;
+
+    /// A version banner, or the advice of `mount` to read the kernel log.
+    private static final Pattern NOISE =
+        Pattern.compile("\\S+ [\\d.]+\\S* \\(\\d+-\\w+-\\d+\\)|dmesg\\(1\\).*|");
+
+    /// The error of a failed program in one line: the end of its output, without any usage text.
+    public String reason() {
+      var lines =
+          output
+              .lines()
+              .map(String::strip)
+              .takeWhile(line -> !line.startsWith("Usage:"))
+              .filter(NOISE.asMatchPredicate().negate())
+              .map(line -> line.replaceFirst("\\.$", ""))
+              .toList();
+      var last = lines.subList(Math.max(0, lines.size() - MAX_REASON_LINES), lines.size());
+      return last.isEmpty()
+          ? "exit code " + exitCode
+          : HumanFormat.sanitize(String.join("; ", last));
+    }
+  }
+
+  /// Whether systemd manages this host.
+  public static boolean hasSystemd() {
+    return Files.isDirectory(Path.of("/run/systemd/system"));
+  }
+
+  /// The arguments that start a program in a control group of its own, because stopping a service
+  /// or a container kills every process in its group. Empty without systemd.
+  ///
+  /// @param properties of the scope unit, such as `After=network.target`
+  public static List<String> ownScope(String... properties) {
+    return hasSystemd()
+        ? Stream.concat(
+                Stream.of("systemd-run", "--scope", "--quiet", "--collect"),
+                Stream.of(properties).map("--property="::concat))
+            .toList()
+        : List.of();
+  }
 
   /// Runs a program to completion and captures stdout and stderr together.
   ///
   /// @param debianPackage the package to suggest if it is missing
-  ToolResult run(String debianPackage, List<String> command) throws IOException {
+  /// @throws IOException if it cannot start or is interrupted
+  public ToolResult run(String debianPackage, List<String> command) throws IOException {
     var process = start(debianPackage, new ProcessBuilder(command).redirectErrorStream(true));
     process.getOutputStream().close();
     var output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
@@ -34,17 +79,21 @@ final class ExternalToolRunner {
   }
 
   /// Runs a program that has to succeed.
-  String runChecked(String debianPackage, List<String> command) throws IOException {
+  ///
+  /// @throws IOException with its [reason][ToolResult#reason] if it fails
+  public String runChecked(String debianPackage, List<String> command) throws IOException {
     var outcome = run(debianPackage, command);
     if (outcome.exitCode() != 0) {
       throw new IOException(
-          "'%s' failed: %s".formatted(String.join(" ", command), firstLine(outcome)));
+          "'%s' failed: %s".formatted(String.join(" ", command), outcome.reason()));
     }
     return outcome.output();
   }
 
   /// Fails with the package to install if a program is missing.
-  void requireInstalled(String debianPackage, String program) throws StorageException {
+  ///
+  /// @throws StorageException.Unsupported if it is not on the `PATH`
+  public void requireInstalled(String debianPackage, String program) throws StorageException {
     if (!isInstalled(program)) {
       throw notInstalled(debianPackage, program);
     }
@@ -55,8 +104,14 @@ final class ExternalToolRunner {
         "cannot run %s; install the package %s".formatted(program, debianPackage));
   }
 
-  Process start(String debianPackage, ProcessBuilder builder) throws IOException {
+  /// Starts a program.
+  ///
+  /// @throws IOException if it is missing or cannot start
+  public Process start(String debianPackage, ProcessBuilder builder) throws IOException {
     builder.command(withSystemPath(builder.command()));
+    builder
+        .environment()
+        .merge("PATH", "/usr/sbin:/usr/bin:/sbin:/bin", (own, system) -> own + ":" + system);
     try {
       return builder.start();
     } catch (IOException e) {
@@ -98,9 +153,5 @@ final class ExternalToolRunner {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted");
     }
-  }
-
-  private static String firstLine(ToolResult outcome) {
-    return outcome.output().lines().findFirst().orElse("exit code " + outcome.exitCode());
   }
 }

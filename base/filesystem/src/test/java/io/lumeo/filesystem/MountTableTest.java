@@ -1,4 +1,4 @@
-package io.lumeo.service.mount;
+package io.lumeo.filesystem;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class MountTableTest {
   private static final MountTable TABLE =
-      MountTable.parse(
+      MountTable.parseMountInfo(
           """
           22 1 8:1 / / rw,relatime shared:1 - ext4 /dev/sda1 rw
           30 22 7:0 / /mnt/with\\040space rw,relatime shared:5 master:2 - ext4 /dev/loop0 rw

@@ -1,4 +1,4 @@
-package io.lumeo.service.mount;
+package io.lumeo.filesystem;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

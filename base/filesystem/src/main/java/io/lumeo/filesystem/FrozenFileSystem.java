@@ -1,0 +1,150 @@
+package io.lumeo.filesystem;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.lumeo.common.RetryWindow;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/// Keeps a file system of this host frozen until [#thaw]. Not thread-safe.
+///
+/// A process in a session and control group of its own freezes it, waits for the end of its input
+/// or a timeout, and thaws it. Writers therefore resume even if this process is killed or hangs. If
+/// that process is killed too, it leaves a mark in the lock file, and [#thawIfAbandoned] or the
+/// next freeze thaws.
+public final class FrozenFileSystem {
+  /// Enters the mount point `$1`, and checks that it is on the device `$2`: after an unmount, the
+  /// path is on the parent file system, often the root. Then takes the lock file `$3` within `$4`
+  /// seconds. The working directory prevents an unmount, which would leave no way to thaw.
+  private static final String PROLOGUE =
+      """
+      trap '' HUP INT TERM PIPE
+      cd "$1" || exit
+      d=$(stat -c %d .) || exit
+      [ "$((d >> 8 & 4095)):$((d & 255 | d >> 12 & 1048320))" = "$2" ] ||
+        { echo "$1 is not a mount of its device"; exit 1; }
+      exec 9>>"$3"
+      flock -w "$4" 9 || { echo "another snapshot keeps it frozen"; exit 1; }
+      [ ! -s "$3" ] || { fsfreeze -u . 2>/dev/null; : >"$3"; }
+      """;
+
+  /// Flushing first keeps the freeze short, and avoids it if the caller has given up meanwhile. A
+  /// file system that someone else has frozen, such as a hook, is left frozen.
+  private static final String SCRIPT =
+      PROLOGUE
+          + """
+          sync -f . && echo flushed && echo $$ >&9 || exit
+          if ! said=$(LC_ALL=C fsfreeze -f . 2>&1); then
+            : >"$3"
+            case $said in *busy) echo frozen; exit 0 ;; *) echo "$said"; exit 1 ;; esac
+          fi
+          echo frozen
+          timeout -s KILL "$4" cat >/dev/null 9>&-
+          held=$?
+          fsfreeze -u . || held=1
+          : >"$3"
+          exit $held
+          """;
+
+  private final Process process;
+  private final Duration timeout;
+
+  private FrozenFileSystem(Process process, Duration timeout) {
+    this.process = process;
+    this.timeout = timeout;
+  }
+
+  /// Flushes and freezes a file system. Requires root.
+  ///
+  /// @param device its `major:minor`
+  /// @param lock a file on another file system, the same for all who freeze this one
+  /// @param timeout limits the wait for the freeze, and then its duration; whole seconds
+  /// @throws IOException if it is not frozen in time; it then does not stay frozen
+  public static FrozenFileSystem freeze(Path mountPoint, String device, Path lock, Duration timeout)
+      throws IOException {
+    var command = new ArrayList<>(ExternalToolRunner.ownScope());
+    command.addAll(
+        List.of(
+            "setsid",
+            "-w",
+            "sh",
+            "-c",
+            SCRIPT,
+            "sh",
+            mountPoint.toString(),
+            device,
+            lock.toString(),
+            Long.toString(timeout.toSeconds())));
+    var process =
+        new ExternalToolRunner()
+            .start("util-linux", new ProcessBuilder(command).redirectErrorStream(true));
+    try {
+      awaitFrozen(process, timeout);
+      return new FrozenFileSystem(process, timeout);
+    } catch (IOException e) {
+      process.getOutputStream().close();
+      process.getInputStream().close();
+      throw e;
+    }
+  }
+
+  /// Polls, because a thread that is blocked in a read would keep the pipe open.
+  private static void awaitFrozen(Process process, Duration timeout) throws IOException {
+    var in = process.getInputStream();
+    var output = new StringBuilder();
+    var retries = new RetryWindow(timeout, Duration.ofMillis(2));
+    do {
+      boolean hasExited = !process.isAlive();
+      output.append(new String(in.readNBytes(in.available()), UTF_8));
+      if (output.indexOf("flushed\nfrozen\n") >= 0) {
+        return;
+      }
+      if (hasExited) {
+        throw new IOException(
+            new ExternalToolRunner.ToolResult(
+                    process.exitValue(), output.toString().replace("flushed\n", ""))
+                .reason());
+      }
+    } while (retries.awaitNextAttempt());
+    throw new IOException("its writes did not complete within %d s".formatted(timeout.toSeconds()));
+  }
+
+  /// Thaws a file system whose freezing process was killed. The parameters are those of [#freeze].
+  ///
+  /// @throws IOException if the shell cannot run
+  public static void thawIfAbandoned(Path mountPoint, String device, Path lock) throws IOException {
+    if (isMarked(lock)) {
+      // It fails if the freeze is still held.
+      new ExternalToolRunner()
+          .run(
+              "dash",
+              List.of(
+                  "sh", "-c", PROLOGUE, "sh", mountPoint.toString(), device, lock.toString(), "0"));
+    }
+  }
+
+  /// Whether a lock file records a freeze, held or abandoned.
+  public static boolean isMarked(Path lock) {
+    return lock.toFile().length() > 0;
+  }
+
+  /// Thaws the file system, and waits for that even if the thread is interrupted.
+  ///
+  /// @throws IOException if it did not stay frozen until now
+  public void thaw() throws IOException {
+    process.getOutputStream().close();
+    int status =
+        process
+            .onExit()
+            .thenApply(Process::exitValue)
+            .completeOnTimeout(-1, timeout.toSeconds(), TimeUnit.SECONDS)
+            .join();
+    if (status != 0) {
+      throw new IOException("it was thawed before the snapshot was complete");
+    }
+  }
+}

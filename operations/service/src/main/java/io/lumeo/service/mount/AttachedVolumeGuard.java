@@ -1,0 +1,103 @@
+package io.lumeo.service.mount;
+
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.filesystem.FileSystemSuperblock;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Plan;
+import java.util.Collection;
+import java.util.List;
+
+/// Rejects the changes that would break an attachment or a file system. A storage system knows only
+/// its connected clients: none while its server is stopped, and no idle one after a restart.
+record AttachedVolumeGuard(StorageSystem driver, AttachmentAwareStorageSystem.Lookup attachments) {
+
+  /// @throws StorageSystemException.Busy if the change would break an attachment
+  void check(Change change) throws StorageSystemException {
+    var broken =
+        switch (change) {
+          case Change.Trash _,
+              Change.Delete _,
+              Change.Purge _,
+              Change.ShrinkVolume _,
+              Change.Rename _ ->
+              attachments.find(change.subject()::equals);
+          case Change.RollBack c ->
+              attachments.find(uuid ->
+                  uuid.equals(c.volume()) || (!c.keepSnapshot() && uuid.equals(c.snapshot())));
+          case Change.SetPoolOptions c when Boolean.TRUE.equals(c.readOnly()) ->
+              all().stream().filter(status -> !status.attachment().source().readOnly()).toList();
+          case Change.SendPoolMessage c -> deletedBy(c);
+          default -> List.<AttachmentStatus>of();
+        };
+    if (!broken.isEmpty()) {
+      var status = broken.iterator().next();
+      throw new StorageSystemException.Busy(status.description(), status.releaseRemedy());
+    }
+  }
+
+  /// Checks what a valid plan does to a volume that is not attached.
+  ///
+  /// @return the plan, with a warning if it breaks a mount at boot
+  /// @throws StorageSystemException.Refused if it cuts off the end of a file system
+  Plan checkContent(Plan plan) throws StorageSystemException {
+    return switch (plan.change()) {
+      case Change.ShrinkVolume shrink when !plan.isEmpty() -> {
+        requireFileSystemFits(shrink);
+        yield plan;
+      }
+      case Change.Trash _, Change.Delete _, Change.Rename _ ->
+          PersistentMounts.SYSTEM
+              .warningFor(plan.change().subject())
+              .map(plan::withWarning)
+              .orElse(plan);
+      default -> plan;
+    };
+  }
+
+  private void requireFileSystemFits(Change.ShrinkVolume change) throws StorageSystemException {
+    if (change.sizeBytes() < FileSystemSuperblock.BYTES) {
+      return;
+    }
+    long neededBytes;
+    try (var start =
+        driver.open(
+            change.volume(), List.of(new VolumeRange(0, FileSystemSuperblock.BYTES)), false)) {
+      neededBytes =
+          new FileSystemSuperblock(start.read(0, FileSystemSuperblock.BYTES).slice())
+              .sizeBytes()
+              .orElse(0);
+    } catch (StorageSystemException.Unsupported _) {
+      return; // the plan warns that data is lost
+    }
+    if (neededBytes > change.sizeBytes()) {
+      throw new StorageSystemException.Refused(
+          "cannot shrink the volume to %s: its file system has %s"
+              .formatted(HumanFormat.bytes(change.sizeBytes()), HumanFormat.bytes(neededBytes)),
+          RemedyAction.ATTACH_VOLUME
+              .of()
+              .withInstruction(
+                  "get a device with '{command}', and shrink the file system with resize2fs or erase it with wipefs"));
+    }
+  }
+
+  /// A message names the device by its number, which only the details have.
+  private List<AttachmentStatus> deletedBy(Change.SendPoolMessage message)
+      throws StorageSystemException {
+    for (var status : all()) {
+      if (driver.details(status.attachment().id()).get("id") instanceof Number id
+          && message.deletes(id.longValue())) {
+        return List.of(status);
+      }
+    }
+    return List.of();
+  }
+
+  private Collection<AttachmentStatus> all() throws StorageSystemException {
+    var inventory = driver.basicInventory();
+    return attachments.find(uuid -> inventory.volume(uuid).isPresent());
+  }
+}

@@ -1,0 +1,228 @@
+package io.lumeo.service.mount;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.nbd.NbdContentId;
+import io.lumeo.nbd.NbdExportPrefix;
+import io.lumeo.nbd.client.NbdClient;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.client.RunningServerInfo;
+import io.lumeo.service.local.LocalServiceContext;
+import io.lumeo.service.local.PoolDirectoryLocator;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.plan.IncompleteCopyValidator;
+import java.io.IOException;
+import java.net.UnixDomainSocketAddress;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// Resolves the address of a command to a new or existing [Attachment].
+record AttachmentResolver(LocalServiceContext context) {
+
+  /// A volume that can be attached.
+  ///
+  /// @param address finds the volume from any working directory
+  /// @param volume null if there are no credentials to read it
+  /// @param directory of its pool or gateway, as the caller named it
+  /// @param written whether it contains any data or has an external origin
+  record Target(
+      Attachment attachment,
+      StorageAddress address,
+      @Nullable Volume volume,
+      Optional<Path> directory,
+      boolean written) {}
+
+  /// Finds a volume and its server, and activates it if necessary.
+  Target resolve(StorageAddress address, Attachment.Purpose purpose, boolean readOnly)
+      throws StorageSystemException, IOException {
+    var directory = directory(address);
+    var gateway = directory.flatMap(GatewayDirectory::at);
+    if (gateway.isPresent() && !gateway.get().hasCredentials()) {
+      return withoutCredentials(gateway.get(), address.path(), purpose, readOnly);
+    }
+    var system = directory.map(AttachmentResolver::absoluteSystem).orElse(address.system());
+    var found = find(directory.map(StorageAddress::systemOf).orElse(system), address);
+    var volume = IncompleteCopyValidator.check(found.volume());
+    var state = gateway.isPresent() ? gateway.get().inspect(volume.uuid()) : state(volume);
+    boolean isReadOnly = readOnly || state.readOnly();
+    VolumeSource source;
+    if (gateway.isPresent()) {
+      // The prefix for reconnecting would let this attachment take over a volume that is in use.
+      source = VolumeSource.nbd(gateway.get().socket().toString(), volume.uuid(), isReadOnly);
+    } else if (directory.isPresent()) {
+      source =
+          VolumeSource.nbd(
+              serverSocket(directory.get()), NbdExportPrefix.RECONNECT + volume.uuid(), isReadOnly);
+    } else {
+      // A dry run cannot activate the volume.
+      source =
+          context.dryRun()
+              ? new VolumeSource("", isReadOnly)
+              : new AttachmentService(context, null).source(system, volume, isReadOnly);
+    }
+    var attachment =
+        Attachment.of(
+            volume.uuid(), volume.storedName(), found.snapshot(), directory, purpose, source);
+    var path =
+        directory.isPresent()
+            ? Objects.requireNonNullElse(found.snapshot(), volume.name())
+            : address.path();
+    return new Target(
+        attachment, new StorageAddress(system, path), volume, directory, state.written());
+  }
+
+  /// The gateway resolves `VOLUME` and `VOLUME@SNAPSHOT` as export names.
+  private static Target withoutCredentials(
+      GatewayDirectory gateway, String name, Attachment.Purpose purpose, boolean readOnly)
+      throws IOException {
+    if (name.contains("/")) {
+      throw new StorageException.InvalidArgument(
+          ("cannot resolve '%s' because you have no administrator credentials in %s; use"
+                  + " VOLUME or VOLUME@SNAPSHOT without a pool")
+              .formatted(name, gateway.directory()));
+    }
+    var state = gateway.inspect(name);
+    var socket = gateway.socket().toString();
+    var uuid = NbdClient.identify(UnixDomainSocketAddress.of(socket), name).map(NbdContentId::uuid);
+    var source = VolumeSource.nbd(socket, uuid.orElse(name), readOnly || state.readOnly());
+    var directory = Optional.of(gateway.directory());
+    return new Target(
+        Attachment.of(uuid.orElse(socket + ":" + name), name, null, directory, purpose, source),
+        new StorageAddress(absoluteSystem(gateway.directory()), name),
+        null,
+        directory,
+        state.written());
+  }
+
+  private static String absoluteSystem(Path directory) {
+    return directory.toAbsolutePath().normalize().toString();
+  }
+
+  /// The result of a search among the attachments.
+  ///
+  /// @param name what was searched, for messages
+  /// @param uuid of the volume, if its system had to be asked
+  record Match(String name, Optional<String> uuid, Optional<AttachmentStatus> status) {}
+
+  /// Finds an attachment by its mount point, its device, or the address of its volume. The storage
+  /// system is asked last, because unmounting must work after its server has died.
+  Match findAttached(String text) throws StorageSystemException, IOException {
+    var all = LocalAttachmentController.SYSTEM.list(_ -> true);
+    var path = VolumeMounter.canonical(Path.of(text)).toString();
+    var byPath =
+        new Match(
+            text,
+            Optional.empty(),
+            all.stream()
+                .filter(it -> it.device().equals(path) || it.mountPoints().contains(path))
+                .findFirst());
+    if (text.matches("\\.{0,2}/[^:]*|.*/") || (text.contains("/") && byPath.status().isPresent())) {
+      return byPath;
+    }
+    StorageAddress address;
+    try {
+      address = StorageAddress.parse(text);
+    } catch (IllegalArgumentException e) {
+      throw new StorageException.InvalidArgument(String.valueOf(e.getMessage()));
+    }
+    var directory = directory(address);
+    var candidates =
+        all.stream().filter(it -> directory.filter(it.attachment()::isFrom).isPresent()).toList();
+    var named = byName(candidates, address.path()).or(byPath::status);
+    var gateway = directory.flatMap(GatewayDirectory::at);
+    if (named.isPresent() || (gateway.isPresent() && !gateway.get().hasCredentials())) {
+      return new Match(address.path(), Optional.empty(), named);
+    }
+    var found = find(directory.map(StorageAddress::systemOf).orElse(address.system()), address);
+    var uuid = found.volume().uuid();
+    // A copy of a pool has the same UUIDs.
+    var scope = directory.isPresent() && gateway.isEmpty() ? candidates : all;
+    return new Match(
+        Attachment.displayName(found.volume().storedName(), found.snapshot()),
+        Optional.of(uuid),
+        scope.stream().filter(it -> it.attachment().id().equals(uuid)).findFirst());
+  }
+
+  /// Prefers a volume to a snapshot of the same name.
+  static Optional<AttachmentStatus> byName(List<AttachmentStatus> attached, String name)
+      throws StorageException {
+    var snapshots = new TreeMap<String, AttachmentStatus>();
+    for (var status : attached) {
+      var snapshot = status.attachment().snapshot();
+      if (name.equals(Objects.requireNonNullElse(snapshot, status.attachment().name()))) {
+        return Optional.of(status);
+      }
+      if (snapshot != null && snapshot.endsWith("@" + name)) {
+        snapshots.put(snapshot, status);
+      }
+    }
+    if (snapshots.size() > 1) {
+      throw new StorageException.InvalidArgument(
+          "%s is ambiguous; specify one of: %s"
+              .formatted(name, String.join(", ", snapshots.keySet())));
+    }
+    return snapshots.values().stream().findFirst();
+  }
+
+  /// The directory of the address's pool, cluster or gateway.
+  private Optional<Path> directory(StorageAddress address)
+      throws StorageSystemException, IOException {
+    if (context.selector().paths().isSpecified()) {
+      throw new StorageException.Unsupported(
+          "mounting requires a pool, cluster or gateway directory; specify it with --dir or"
+              + " as the SYSTEM of the address");
+    }
+    var system = address.system();
+    var named =
+        system.isEmpty() ? context.selector().directory() : StorageAddress.directoryOf(system);
+    if (named.isPresent()) {
+      return named;
+    }
+    return system.isEmpty()
+        ? Optional.of(PoolDirectoryLocator.defaultDirectory(context.environment().variables()))
+        : context.locator().locate(system).directory();
+  }
+
+  private static GatewayDirectory.ExportState state(Volume volume) {
+    var data = volume.data();
+    return new GatewayDirectory.ExportState(
+        volume.isSnapshot() || volume.readOnly(),
+        data == null || data.usedBytes() > 0 || volume.attributes().externalOrigin() != null);
+  }
+
+  private static String serverSocket(Path directory) throws IOException {
+    var server =
+        RunningServerInfo.find(directory)
+            .orElseThrow(() ->
+                new StorageException.Failed(
+                    "no server is running for %s".formatted(directory),
+                    RemedyAction.SERVE_POOL
+                        .of(directory)
+                        .withInstruction("start one with '{command}'")));
+    if (server.nbdSocket() == null) {
+      throw new StorageException.Unsupported(
+          "the server of %s has no Unix socket; start it with --nbd unix".formatted(directory));
+    }
+    return server.nbdSocket();
+  }
+
+  /// A volume and, if it is a snapshot, its `VOLUME@SNAPSHOT`.
+  private record NamedVolume(Volume volume, @Nullable String snapshot) {}
+
+  private NamedVolume find(String system, StorageAddress address)
+      throws StorageSystemException, IOException {
+    return context.read(
+        system,
+        (_, names) -> {
+          var volume = names.volumeOrSnapshot(address.path());
+          return new NamedVolume(
+              volume,
+              names.ownerName(volume).map(owner -> owner + "@" + volume.name()).orElse(null));
+        });
+  }
+}

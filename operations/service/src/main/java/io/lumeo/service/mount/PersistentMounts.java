@@ -1,0 +1,73 @@
+package io.lumeo.service.mount;
+
+import io.lumeo.filesystem.ExternalToolRunner;
+import io.lumeo.filesystem.FstabFile;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.IoExceptionMapper;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Path;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+
+/// The volumes that are mounted at boot: the lines of type `lumeo` in fstab.
+record PersistentMounts(FstabFile fstab) {
+  static final PersistentMounts SYSTEM =
+      new PersistentMounts(new FstabFile(Path.of("/etc/fstab"), "lumeo"));
+
+  /// Only for [#warningFor]. The volume is mounted by name, so that a restored one takes its place.
+  private static final String UUID_OPTION = "x-lumeo.uuid=";
+
+  /// Adds or replaces the line of a volume. Its server starts after the local file systems, and a
+  /// missing volume must not stop the boot.
+  ///
+  /// @param address valid in any working directory
+  void add(StorageAddress address, Attachment attachment, Path mountPoint, List<String> options)
+      throws IOException {
+    var all = new LinkedHashSet<>(options);
+    all.addAll(List.of("_netdev", "nofail", UUID_OPTION + attachment.id()));
+    fstab.put(address.toString(), mountPoint.toString(), List.copyOf(all));
+    reloadSystemd();
+  }
+
+  void remove(String mountPoint) throws IOException {
+    fstab.remove(mountPoint);
+    reloadSystemd();
+  }
+
+  Optional<FstabFile.Entry> at(String mountPoint) throws IOException {
+    return fstab.entries().stream().filter(entry -> entry.target().equals(mountPoint)).findFirst();
+  }
+
+  Optional<FstabFile.Entry> of(String uuid) throws IOException {
+    return fstab.entries().stream()
+        .filter(entry -> entry.options().contains(UUID_OPTION + uuid))
+        .findFirst();
+  }
+
+  /// The warning for renaming or deleting a volume, if it is mounted at boot.
+  Optional<String> warningFor(String uuid) throws StorageSystemException {
+    try {
+      return of(uuid)
+          .map(entry ->
+              "%s mounts %s at boot, which will fail; correct that line, or remove it with '%s'"
+                  .formatted(
+                      fstab.file(),
+                      entry.source(),
+                      RemedyAction.REMOVE_PERSISTENT_MOUNT.of(entry.target()).command()));
+    } catch (AccessDeniedException _) {
+      return Optional.empty(); // only a hint is lost
+    } catch (IOException e) {
+      throw IoExceptionMapper.map("read " + fstab.file(), e);
+    }
+  }
+
+  private static void reloadSystemd() throws IOException {
+    if (ExternalToolRunner.hasSystemd()) {
+      new ExternalToolRunner().runChecked("systemd", List.of("systemctl", "daemon-reload"));
+    }
+  }
+}
