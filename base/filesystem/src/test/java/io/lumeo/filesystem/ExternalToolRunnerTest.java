@@ -29,4 +29,13 @@ class ExternalToolRunnerTest {
     assertThatThrownBy(() -> tools.run("dash", List.of("sh", "-c", "kill -TERM $$")))
         .isInstanceOf(InterruptedIOException.class);
   }
+
+  @Test
+  void anErrorShowsItsReasonInsteadOfABannerOrUsage() {
+    var script =
+        "printf 'resize2fs 1.47.0 (5-Feb-2023)\\nPermission denied.\\n\\nUsage: x\\n  -a\\n'; exit 1";
+
+    assertThatThrownBy(() -> tools.runChecked("dash", List.of("sh", "-c", script)))
+        .hasMessageEndingWith("failed: Permission denied");
+  }
 }

@@ -2,7 +2,11 @@ package io.lumeo.filesystem;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.common.json.InvalidJsonException;
+import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class MountTableTest {
   private static final MountTable TABLE =
@@ -30,5 +34,64 @@ class MountTableTest {
   @Test
   void theKernelsOwnTableIsRead() throws Exception {
     assertThat(MountTable.read().at("/")).isPresent();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "rw,rw,false",
+    "ro,ro,false",
+    "ro,rw,false",
+    "rw,ro,true",
+    "rw,'rw,emergency_ro',true"
+  })
+  void aFileSystemThatRejectsTheWritesOfAWritableMountHasFailed(
+      String mount, String superblock, boolean failed) {
+    var table =
+        MountTable.parseMountInfo(
+            "1 1 7:0 / /m %s - ext4 /dev/loop0 %s".formatted(mount, superblock));
+
+    assertThat(table.at("/m").orElseThrow().failure().isPresent()).isEqualTo(failed);
+  }
+
+  @Test
+  void mountsAreFoundByNumberAndByPath() throws InvalidJsonException {
+    var table =
+        MountTable.parse(
+            """
+            {"filesystems": [
+              {"target":"/", "source":"/dev/sda1", "maj:min":"8:1", "fstype":"ext4",
+               "options":"rw,relatime", "used":100, "avail":"200",
+               "children": [
+                 {"target":"/srv/long", "source":"/dev/mapper/vg-b[/sub]", "maj:min":"0:44",
+                  "fstype":"btrfs", "options":"ro", "used":null, "avail":null},
+                 {"target":"/b", "source":"/dev/mapper/vg-b", "maj:min":"0:45", "fstype":"btrfs",
+                  "options":"rw", "used":1, "avail":2}]}
+            ], "later": {"x": 1}}
+            """);
+    assertThat(table.of("8:1", List.of()))
+        .containsExactly(
+            new MountEntry("/", "/dev/sda1", "8:1", "ext4", List.of("rw", "relatime"), 100L, 200L));
+    assertThat(table.of("254:3", List.of("/dev/vg/b", "/dev/mapper/vg-b")))
+        .extracting(MountEntry::target)
+        .containsExactly("/b", "/srv/long");
+    assertThat(table.of("254:3", List.of("/dev/mapper/vg-b")).getLast().readOnly()).isTrue();
+    assertThat(table.of("1:1", List.of("/dev/none"))).isEmpty();
+  }
+
+  /// XFS is grown by mount point, which must not be shadowed by another mount.
+  @Test
+  void shadowedMountsComeLast() throws InvalidJsonException {
+    var table =
+        MountTable.parse(
+            """
+            {"filesystems": [
+              {"target":"/a", "source":"/dev/vg/a", "maj:min":"254:1", "fstype":"xfs", "options":"rw"},
+              {"target":"/longer", "source":"/dev/vg/a", "maj:min":"254:1", "fstype":"xfs", "options":"rw"},
+              {"target":"/a", "source":"/dev/vg/b", "maj:min":"254:2", "fstype":"xfs", "options":"rw"}]}
+            """);
+    assertThat(table.of("254:1", List.of()))
+        .extracting(MountEntry::target)
+        .containsExactly("/longer", "/a");
+    assertThat(table.of("254:2", List.of())).extracting(MountEntry::target).containsExactly("/a");
   }
 }

@@ -103,12 +103,17 @@ public final class DockerVolumePlugin implements HttpServer.Handler {
       case "/VolumeDriver.List" ->
           Map.of("Volumes", volumes().map(it -> Map.of("Name", it.name())).toList());
       case "/VolumeDriver.Get" ->
-          Map.of("Volume", describe(StorageWaiter.await(LOOKUP_TIMEOUT, () -> volume(name))));
+          Map.of(
+              "Volume",
+              describe(
+                  StorageWaiter.await(
+                      LOOKUP_TIMEOUT, attachments.context()::warn, () -> volume(name))));
       case "/VolumeDriver.Path" -> Map.of("Mountpoint", activeMountPoint(volume(name)));
       case "/VolumeDriver.Create" -> create(name, options(arguments));
       case "/VolumeDriver.Remove" -> remove(name);
       case "/VolumeDriver.Mount" ->
-          StorageWaiter.await(MOUNT_TIMEOUT, () -> mount(volume(name), id));
+          StorageWaiter.await(
+              MOUNT_TIMEOUT, attachments.context()::warn, () -> mount(volume(name), id));
       case "/VolumeDriver.Unmount" -> unmount(name, id);
       default ->
           throw new StorageException.Unsupported(call + " is not a call of a volume plug-in");

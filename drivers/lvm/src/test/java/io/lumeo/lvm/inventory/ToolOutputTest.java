@@ -9,9 +9,6 @@ import static org.assertj.core.api.Assertions.entry;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
-import io.lumeo.common.json.InvalidJsonException;
-import io.lumeo.filesystem.MountEntry;
-import io.lumeo.filesystem.MountTable;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.health.FileSystemSizeReader;
 import io.lumeo.lvm.health.FileSystemSizeReader.SizeQuery;
@@ -38,48 +35,6 @@ import org.junit.jupiter.api.Test;
 
 /// Tests parsing and error handling for tools other than LVM.
 class ToolOutputTest {
-
-  @Test
-  void mountsAreFoundByNumberAndByPath() throws InvalidJsonException {
-    var table =
-        MountTable.parse(
-            """
-            {"filesystems": [
-              {"target":"/", "source":"/dev/sda1", "maj:min":"8:1", "fstype":"ext4",
-               "options":"rw,relatime", "used":100, "avail":"200",
-               "children": [
-                 {"target":"/srv/long", "source":"/dev/mapper/vg-b[/sub]", "maj:min":"0:44",
-                  "fstype":"btrfs", "options":"ro", "used":null, "avail":null},
-                 {"target":"/b", "source":"/dev/mapper/vg-b", "maj:min":"0:45", "fstype":"btrfs",
-                  "options":"rw", "used":1, "avail":2}]}
-            ], "later": {"x": 1}}
-            """);
-    assertThat(table.of("8:1", List.of()))
-        .containsExactly(
-            new MountEntry("/", "/dev/sda1", "8:1", "ext4", List.of("rw", "relatime"), 100L, 200L));
-    assertThat(table.of("254:3", List.of("/dev/vg/b", "/dev/mapper/vg-b")))
-        .extracting(MountEntry::target)
-        .containsExactly("/b", "/srv/long");
-    assertThat(table.of("254:3", List.of("/dev/mapper/vg-b")).getLast().readOnly()).isTrue();
-    assertThat(table.of("1:1", List.of("/dev/none"))).isEmpty();
-  }
-
-  /// XFS is grown by mount point, which must not be shadowed by another mount.
-  @Test
-  void shadowedMountsComeLast() throws InvalidJsonException {
-    var table =
-        MountTable.parse(
-            """
-            {"filesystems": [
-              {"target":"/a", "source":"/dev/vg/a", "maj:min":"254:1", "fstype":"xfs", "options":"rw"},
-              {"target":"/longer", "source":"/dev/vg/a", "maj:min":"254:1", "fstype":"xfs", "options":"rw"},
-              {"target":"/a", "source":"/dev/vg/b", "maj:min":"254:2", "fstype":"xfs", "options":"rw"}]}
-            """);
-    assertThat(table.of("254:1", List.of()))
-        .extracting(MountEntry::target)
-        .containsExactly("/longer", "/a");
-    assertThat(table.of("254:2", List.of())).extracting(MountEntry::target).containsExactly("/a");
-  }
 
   @Test
   void acceptsNoMountsButRejectsInvalidJson() throws StorageSystemException {

@@ -107,6 +107,7 @@ public record MountService(LocalServiceContext context) {
     var target =
         StorageWaiter.await(
             options.timeout(),
+            context::warn,
             () ->
                 new AttachmentResolver(context)
                     .resolve(address, Attachment.Purpose.MOUNT, options.readOnly()));

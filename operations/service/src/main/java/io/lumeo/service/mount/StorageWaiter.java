@@ -6,6 +6,7 @@ import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.time.Duration;
+import java.util.function.Consumer;
 
 /// Repeats a call while its storage is unreachable, as at boot before its server has started.
 public final class StorageWaiter {
@@ -25,12 +26,13 @@ public final class StorageWaiter {
 
   /// Returns the first result of a call.
   ///
+  /// @param warnings receives one line if it has to wait
   /// @throws StorageSystemException if the call fails for another reason, or after the timeout
   /// @throws IOException likewise
-  public static <T> T await(Duration timeout, Call<T> call)
+  public static <T> T await(Duration timeout, Consumer<String> warnings, Call<T> call)
       throws StorageSystemException, IOException {
     var retries = new RetryWindow(timeout, INTERVAL);
-    while (true) {
+    for (boolean isFirst = true; ; isFirst = false) {
       try {
         return call.run();
       } catch (StorageSystemException.Unreachable
@@ -39,6 +41,9 @@ public final class StorageWaiter {
           | ConnectException e) {
         if (!retries.awaitNextAttempt()) {
           throw e;
+        }
+        if (isFirst) {
+          warnings.accept("waiting for the storage: " + e.getMessage());
         }
       }
     }

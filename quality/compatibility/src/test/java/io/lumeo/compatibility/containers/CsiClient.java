@@ -136,8 +136,12 @@ public final class CsiClient implements AutoCloseable {
   }
 
   /// Unpublishes and unstages a volume.
-  public void release(String volume) {
+  public void unpublish(String volume) {
     grpc.call("csi.v1.Node/NodeUnpublishVolume", path(volume, target(volume)));
+  }
+
+  public void release(String volume) {
+    unpublish(volume);
     grpc.call("csi.v1.Node/NodeUnstageVolume", path(volume, staging(volume)));
   }
 

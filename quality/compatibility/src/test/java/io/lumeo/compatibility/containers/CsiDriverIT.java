@@ -360,6 +360,31 @@ class CsiDriverIT {
     assertThat(csi.publish(volume, XFS).resolve("note")).hasContent("flushed");
   }
 
+  /// The kubelet does not unstage a volume whose pod is replaced at once.
+  @Test
+  void deadStagingMountIsReplacedWhenItHasNoUser() throws IOException {
+    var volume = csi.create(request("v", 400));
+    write(csi.publish(volume, XFS).resolve("note"), "flushed");
+
+    ExternalTool.named("xfs_io").run("-x", "-c", "shutdown", csi.target(volume)).expectSuccess();
+
+    assertThat(csi.stats(volume).getVolumeCondition().getMessage()).contains("shut down");
+    assertThatThrownBy(() -> csi.publish(volume, XFS, scratch.resolve("second"), false))
+        .hasMessageContaining("has failed");
+    csi.unpublish(volume);
+    assertThat(csi.publish(volume, XFS).resolve("note")).hasContent("flushed");
+  }
+
+  @Test
+  void smallXfsVolumeIsRoundedUpOrRejected() {
+    var small = request("v", 16).clearVolumeCapabilities().addVolumeCapabilities(XFS);
+
+    assertThat(csi.publish(csi.create(small), XFS)).isEmptyDirectory();
+
+    small.setName("limited").getCapacityRangeBuilder().setLimitBytes(100 * MIB);
+    assertFails(Code.OUT_OF_RANGE, () -> csi.create(small));
+  }
+
   @Test
   void deletedFilesFreeSpaceInThePool() throws IOException {
     var volume = csi.create(request("v", 128));

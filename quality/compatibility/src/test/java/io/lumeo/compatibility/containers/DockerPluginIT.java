@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -127,6 +128,54 @@ class DockerPluginIT {
     docker("rm", "--force", "web").expectSuccess();
     assertThat(PluginProcess.proxies(pool)).isEmpty();
     docker("volume", "rm", "live").expectSuccess();
+  }
+
+  /// A killed engine never sends the `Unmount` for this call.
+  @Test
+  void volumeThatACrashedEngineLeftMountedCanBeReleased() {
+    create("left", "size=16M", "fs=xfs").expectSuccess();
+    ExternalTool.named("curl")
+        .run(
+            "-f",
+            "--unix-socket",
+            SOCKET,
+            "--json",
+            "{\"Name\":\"left\",\"ID\":\"gone\"}",
+            "http://localhost/VolumeDriver.Mount")
+        .expectSuccess();
+    docker(
+            "run",
+            "--detach",
+            "--name=user",
+            "--network=none",
+            "-v",
+            "left:/data",
+            BusyboxImage.NAME)
+        .expectSuccess();
+    assertThat(server.run("volume", "umount", "left").expectExit(7).stderr())
+        .contains("in use at /data");
+    docker("rm", "--force", "user").expectSuccess();
+
+    server.run("volume", "umount", "left").expectSuccess();
+
+    shell("left", "touch /data/again");
+    assertThat(PluginProcess.proxies(pool)).isEmpty();
+    docker("volume", "rm", "left").expectSuccess();
+  }
+
+  @Test
+  void containerWaitsForAServerThatStartsLater() throws IOException {
+    create("late", "size=64M").expectSuccess();
+    server.stop();
+
+    var container =
+        CompletableFuture.supplyAsync(
+            () -> shell("late", "echo started"), Thread::startVirtualThread);
+    plugin.awaitLogged("waiting for");
+    server = server.restart();
+
+    assertThat(container.join()).isEqualTo("started\n");
+    docker("volume", "rm", "late").expectSuccess();
   }
 
   @Test

@@ -27,6 +27,10 @@ public final class PluginProcess implements AutoCloseable {
     process.close();
   }
 
+  public void awaitLogged(String text) {
+    process.await(() -> process.output().contains(text));
+  }
+
   public void restart() {
     kill();
     start();

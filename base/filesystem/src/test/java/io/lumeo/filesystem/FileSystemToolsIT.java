@@ -1,0 +1,214 @@
+package io.lumeo.filesystem;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The tools and the freeze on a loop device. Needs root.
+class FileSystemToolsIT {
+  private static final Duration HANG = Duration.ofMinutes(5);
+
+  private final FileSystemTools tools = new FileSystemTools(new ExternalToolRunner());
+
+  @TempDir private Path scratch;
+  private Path device;
+  private Path mountPoint;
+  private Path lock;
+
+  @BeforeEach
+  void attach() throws IOException {
+    mountPoint = Files.createDirectory(scratch.resolve("mnt"));
+    lock = scratch.resolve("lock");
+    device = Path.of(sh("truncate -s 64M image; losetup --find --show image"));
+  }
+
+  @AfterEach
+  void detach() throws IOException {
+    sh("! findmnt mnt || { fsfreeze -u mnt; umount mnt; }; losetup --detach " + device);
+  }
+
+  private String sh(String script) throws IOException {
+    return tools
+        .tools()
+        .runChecked("dash", List.of("env", "-C", scratch.toString(), "sh", "-c", script));
+  }
+
+  private void resize(String size) throws IOException {
+    sh("truncate -s %s image; losetup --set-capacity %s".formatted(size, device));
+  }
+
+  private MountEntry mount(FileSystemType type) throws IOException {
+    tools.formatEmpty(device, type);
+    tools.mount(device, type.typeName(), true, mountPoint, List.of());
+    return MountTable.read().of(device).getFirst();
+  }
+
+  private FrozenFileSystem freeze(Duration timeout) throws IOException {
+    return FrozenFileSystem.freeze(mountPoint, SysfsBlockDevice.of(device).number(), lock, timeout);
+  }
+
+  private boolean isFrozen() throws IOException {
+    return sh("fsfreeze -f mnt && fsfreeze -u mnt || echo frozen").endsWith("frozen");
+  }
+
+  @Test
+  void xfsIsFormattedGrownTrimmedAndSeenToFail() throws IOException {
+    assertThat(tools.probe(device)).isEmpty();
+    assertThatThrownBy(() -> tools.format(device, FileSystemType.named("xfs")))
+        .hasMessageContaining("at least 300 MiB");
+    resize("300M");
+    var mount = mount(FileSystemType.XFS);
+    resize("600M");
+    assertThat(tools.unusedDeviceBytes(device)).isEqualTo(300L << 20);
+
+    assertThat(tools.growthObstacle("xfs")).isEmpty();
+    tools.grow(device, mount);
+    assertThat(tools.space(mount.target()).orElseThrow().sizeBytes()).isGreaterThan(500L << 20);
+
+    long before =
+        Long.parseLong(
+            sh("head -c 32M /dev/urandom >mnt/f; sync -f mnt; rm mnt/f; stat -c %b image"));
+    tools.trim(device, mount);
+    assertThat(before - Long.parseLong(sh("stat -c %b image"))).isGreaterThan(60_000);
+
+    assertThat(tools.failure(mount)).isEmpty();
+    sh("xfs_io -x -c shutdown mnt");
+    assertThat(tools.failure(mount)).isPresent();
+  }
+
+  @Test
+  void ext4IsReplayedCheckedAndGrownOffline() throws IOException {
+    var mount = mount(FileSystemType.namedOrDefault(""));
+    long inodes = tools.inodes(mount.target()).used();
+    sh("echo kept >mnt/f; sync mnt/f; xfs_io -x -c shutdown mnt");
+    tools.unmount(mount.target());
+
+    tools.replayJournal(device, tools.probe(device).orElseThrow(), mountPoint);
+    tools.mount(device, "ext4", false, mountPoint, List.of("ro"));
+    assertThat(mountPoint.resolve("f")).hasContent("kept");
+    assertThat(tools.inodes(mount.target()).used()).isEqualTo(inodes + 1);
+    tools.unmount(mount.target());
+
+    resize("128M");
+    assertThat(tools.repair(device, "ext4")).isEmpty();
+    tools.growUnmountedExt(device);
+    assertThat(tools.unusedDeviceBytes(device)).isZero();
+  }
+
+  @Test
+  void deviceIsStackedOnlyOnWhatIsBelowIt() throws IOException {
+    var upper = Path.of(sh("losetup --find --show " + device));
+    try {
+      assertThat(SysfsBlockDevice.of(upper).isStackedOn(SysfsBlockDevice.of(device))).isTrue();
+      assertThat(SysfsBlockDevice.of(device).isStackedOn(SysfsBlockDevice.of(upper))).isFalse();
+    } finally {
+      sh("losetup --detach " + upper);
+    }
+  }
+
+  @Test
+  void mountOfAnotherNamespaceIsFound() throws IOException {
+    tools.format(device, FileSystemType.EXT4);
+    var process =
+        new ProcessBuilder(
+                MountSandbox.inMount(
+                    "ext4",
+                    "rw",
+                    device.toString(),
+                    mountPoint,
+                    List.of("sh", "-c", "echo; exec cat")))
+            .start();
+    try (var _ = process.getOutputStream()) {
+      assertThat(process.inputReader().readLine()).isEmpty();
+
+      assertThat(MountTable.read().of(device)).isEmpty();
+      assertThat(
+              MountTable.readOtherNamespaces()
+                  .get(Path.of("/proc/" + process.pid() + "/root"))
+                  .of(device))
+          .hasSize(1);
+    }
+    process.onExit().join();
+  }
+
+  /// After an unmount, a frozen file system could not be thawed.
+  @Test
+  void freezeLastsUntilTheThawAndPreventsAnUnmount() throws IOException {
+    var mount = mount(FileSystemType.EXT4);
+
+    var frozen = freeze(HANG);
+    FrozenFileSystem.thawIfAbandoned(mountPoint, mount.device(), lock);
+
+    assertThat(isFrozen()).isTrue();
+    assertThatThrownBy(() -> tools.unmount(mount.target())).hasMessageContaining("busy");
+    assertThatThrownBy(() -> freeze(Duration.ofSeconds(1))).isInstanceOf(IOException.class);
+    frozen.thaw();
+    await().atMost(HANG).until(() -> freezingProcesses().isEmpty());
+    assertThat(isFrozen()).isFalse();
+  }
+
+  @Test
+  void freezeOfAHungCallerExpiresAndIsReported() throws IOException {
+    mount(FileSystemType.EXT4);
+    var frozen = freeze(Duration.ofSeconds(10));
+
+    Files.writeString(mountPoint.resolve("f"), "blocks until the thaw");
+
+    assertThatThrownBy(frozen::thaw).hasMessageContaining("thawed before");
+  }
+
+  /// As in longhorn-engine's pull request 1083.
+  @Test
+  void freezeOfAKilledProcessIsThawed() throws IOException {
+    var mount = mount(FileSystemType.EXT4);
+    var frozen = freeze(HANG);
+    freezingProcesses().forEach(ProcessHandle::destroyForcibly);
+    assertThatThrownBy(frozen::thaw).isInstanceOf(IOException.class);
+    assertThat(isFrozen()).isTrue();
+
+    await()
+        .atMost(HANG)
+        .until(() -> {
+          FrozenFileSystem.thawIfAbandoned(mountPoint, mount.device(), lock);
+          return !isFrozen();
+        });
+  }
+
+  private List<ProcessHandle> freezingProcesses() {
+    return ProcessHandle.current()
+        .descendants()
+        .filter(it -> it.info().commandLine().orElse("").contains(lock.toString()))
+        .toList();
+  }
+
+  /// As in longhorn-engine's pull request 565.
+  @Test
+  void freezeOfAHookIsLeftInPlace() throws IOException {
+    mount(FileSystemType.EXT4);
+    sh("fsfreeze -f mnt");
+
+    freeze(HANG).thaw();
+
+    assertThat(isFrozen()).isTrue();
+  }
+
+  /// As in Longhorn's issue 3125, where it was the root file system.
+  @Test
+  void otherFileSystemAtTheMountPointIsNotFrozen() throws IOException {
+    mount(FileSystemType.EXT4);
+
+    assertThatThrownBy(() -> FrozenFileSystem.freeze(mountPoint, "43:0", lock, HANG))
+        .hasMessageContaining("not a mount of its device");
+    assertThat(isFrozen()).isFalse();
+  }
+}
