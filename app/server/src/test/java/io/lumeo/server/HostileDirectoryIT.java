@@ -1,5 +1,7 @@
 package io.lumeo.server;
 
+import io.lumeo.service.mount.AttachmentController;
+
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import static java.nio.file.StandardWatchEventKinds.ENTRY_CREATE;
 import static java.util.Map.entry;
@@ -63,9 +65,7 @@ class HostileDirectoryIT {
           entry("nbd.sock", List.of(UP)),
           entry("lumeo.yaml", List.of(UP, CHANGE)),
           entry("conf.d", List.of(UP, CHANGE)),
-          entry("state", List.of(UP, CHANGE)),
-          entry(
-              "mounts", List.of("volume umount vol0 --dir DIR", "volume rename vol0 v --dir DIR")));
+          entry("state", List.of(UP, CHANGE)));
 
   /// The files that are only written and then renamed.
   private static final Set<String> WRITTEN =
@@ -194,7 +194,7 @@ class HostileDirectoryIT {
       assertThat(run(MOUNT.replace("--dry-run", "--yes")).output())
           .startsWith("lumeo: " + named)
           .contains("its NBD socket is served by user root");
-      assertThat(pool.resolve("mounts")).doesNotExist();
+      assertThat(AttachmentController.forThisProcess().list(it -> pool.toString().equals(it.directory()))).isEmpty();
     }
   }
 

@@ -428,10 +428,8 @@ final class PoolPlanner {
         .step(
             "deallocate the zeroed blocks of '%s'".formatted(volume.name()),
             new PoolAction.Trim(state.uuid(volume), volume.name()))
-        .expect("the zero-filled blocks of '%s' are freed", volume.name())
         .note(
-            "to reclaim free blocks that are not zeroed, run fstrim where the file system"
-                + " is mounted");
+            "to reclaim the space of deleted files, trim the volume on the host where it is mounted");
   }
 
   private PoolPlanBuilder setDiscards(SetDiscards change) throws StorageSystemException {

@@ -133,11 +133,9 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
     return builder
         .requireVolume(volume)
         .step("deallocate the zeroed blocks of '%s'".formatted(volume.name()))
-        .expect("the zero-filled blocks of '%s' are freed", volume.name())
         .note("the volume is unavailable to clients during the trim")
         .note(
-            "to reclaim free blocks that are not zeroed, run fstrim where the file system"
-                + " is mounted");
+            "to reclaim the space of deleted files, trim the volume on the host where it is mounted");
   }
 
   private VolumeInfo writable(String uuid) throws StorageSystemException {

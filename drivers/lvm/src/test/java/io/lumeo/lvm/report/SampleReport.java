@@ -56,6 +56,7 @@ public final class SampleReport {
             null,
             List.of("/"),
             mountedReadOnly,
+            null,
             ambivalent,
             null));
   }

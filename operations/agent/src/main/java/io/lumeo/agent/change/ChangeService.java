@@ -437,7 +437,7 @@ public final class ChangeService {
       Execution execution;
       if (recorders == null || recorders.skips(system)) {
         isBegun = true;
-        execution = execute(system, plan, fields == null, work);
+        execution = execute(system, plan, fields == null || !system.recordsChanges(), work);
       } else {
         try (var open = recorders.open();
             var _ = open.recorder().applying(plan)) {

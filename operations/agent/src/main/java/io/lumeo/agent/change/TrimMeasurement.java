@@ -2,10 +2,12 @@ package io.lumeo.agent.change;
 
 import io.lumeo.alerts.MetricUnit;
 import io.lumeo.audit.AuditEntry;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.plan.PlanOutcome;
+import java.util.List;
 import java.util.OptionalLong;
 
 /// Measures the space a trim reclaims, as the volume's usage before minus after. The file system's
@@ -39,7 +41,8 @@ public final class TrimMeasurement {
     }
   }
 
-  /// Measures again after the trim, and adds the reclaimed bytes to the result.
+  /// Measures again after the trim, and reports the reclaimed bytes in place of the driver's
+  /// effects. No difference may only mean that the system updates its usage later.
   JobActionResult.Done of(PlanOutcome outcome) {
     var after = before.isEmpty() ? before : used(system, uuid);
     if (after.isEmpty()) {
@@ -47,7 +50,12 @@ public final class TrimMeasurement {
     }
     var bytes = Math.max(0, before.getAsLong() - after.getAsLong());
     return new JobActionResult.Done(
-        outcome.withEffect(MetricUnit.BYTES.format((double) bytes) + " reclaimed"),
+        bytes == 0
+            ? outcome
+            : JsonRecordMapper.with(
+                outcome,
+                "effects",
+                List.of(MetricUnit.BYTES.format((double) bytes) + " reclaimed")),
         OptionalLong.of(bytes));
   }
 

@@ -1,9 +1,6 @@
 package io.lumeo.service.mount;
 
 import io.lumeo.block.StorageException;
-
-/// Attaches, checks and mounts volumes on this host, for commands, fstab and plug-ins. Requires
-// root. Thread-safe.
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.filesystem.FileSystemTools;
@@ -18,6 +15,8 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
+/// Attaches, checks and mounts volumes on this host, for commands, fstab and plug-ins. Requires
+/// root. Thread-safe.
 final class VolumeMounter {
   private static final DeviceAttacher DEVICES = DeviceAttacher.SYSTEM;
   private static final LocalAttachmentController ATTACHMENTS = LocalAttachmentController.SYSTEM;

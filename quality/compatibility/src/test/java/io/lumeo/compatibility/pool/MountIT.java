@@ -95,7 +95,7 @@ class MountIT {
     lumeo.umount("v");
     assertThat(mountPoint).isEmptyDirectory();
     assertThat(leftOnTheMachine()).isEmpty();
-    assertThat(served.resolve("mounts")).doesNotExist();
+    
 
     lumeo.mount("v", mountPoint);
     expectSame(content, mountPoint);
@@ -171,7 +171,7 @@ class MountIT {
                 + " writable volume\n");
 
     assertThat(leftOnTheMachine()).isEmpty();
-    assertThat(served.resolve("mounts")).doesNotExist();
+    
   }
 
   @Test
@@ -186,10 +186,10 @@ class MountIT {
         new String[] {
           "snapshot rollback v --to s",
           "volume resize v 512M",
-          "volume delete v",
+          "volume delete v", "volume rename v w", "pool set --read-only",
           "pool message delete " + id
         }) {
-      var words = (command + " --yes").split(" ", -1);
+      var words = (command + (command.matches(".* (rename|set) .*") ? "" : " --yes")).split(" ", -1);
       assertThat(lumeo.run((Object[]) words).expectExit(7).stderr())
           .as(command)
           .startsWith(
@@ -217,7 +217,7 @@ class MountIT {
     var encrypted = Files.write(scratch.resolve("encrypted"), header.array());
     lumeo.run("volume", "create", "e", "1G", "--external-origin", encrypted).expectSuccess();
     var mount = lumeo.run("volume", "mount", "e", mountPoint, "--fs", "xfs");
-    assertThat(mount.stderr()).contains("'e' is encrypted; attach it with nbd-client");
+    assertThat(mount.stderr()).contains("'e' is encrypted; get a device with 'lumeo volume attach e'");
 
     var table = ByteBuffer.allocate(4096).putShort(510, (short) 0x55aa);
     var disk = Files.write(scratch.resolve("partitioned"), table.array());
@@ -238,20 +238,7 @@ class MountIT {
     assertThat(leftOnTheMachine()).isEmpty();
   }
 
-  @Test
-  void aRecordThatAnotherUserCouldHaveWrittenIsNotBelieved() throws Exception {
-    lumeo.mount("v", mountPoint, "--fs", "ext4");
-    var record = served.resolve("mounts/v.json");
-    Files.setAttribute(record, "unix:uid", OTHER_USER);
-
-    assertThat(lumeo.run("volume", "umount", "v").expectExit(8).stderr())
-        .isEqualTo(
-            "lumeo: %s belongs to user %d, so it is not trusted; find out who put it there, then correct it or move it away\n"
-                .formatted(record, OTHER_USER));
-
-    assertThat(leftOnTheMachine()).contains(mountPoint.toString());
-    Files.setAttribute(record, "unix:uid", 0);
-  }
+  
 
   @Test
   void setuidProgramsAndDeviceFilesRequireOptIn() throws Exception {
