@@ -53,7 +53,9 @@ class PoolConfirmationTest {
           Map.entry("snapshot rollback", "v --to s --no-safety"),
           Map.entry("trash purge", "gone"),
           Map.entry("trash restore", "gone"),
-          Map.entry("volume attach", "v"), Map.entry("volume detach", "v"), Map.entry("volume clone", "s c"),
+          Map.entry("volume attach", "v"),
+          Map.entry("volume detach", "v"),
+          Map.entry("volume clone", "s c"),
           Map.entry("volume create", "w 1G --tag a"),
           Map.entry("volume delete", "v"),
           Map.entry("volume grant", "v --user root"),
@@ -95,7 +97,11 @@ class PoolConfirmationTest {
           "volume umount",
           3,
           "volume revoke",
-          3, "volume attach", 15, "volume detach", 3,
+          3,
+          "volume attach",
+          15,
+          "volume detach",
+          3,
           "snapshot mount",
           15,
           "snapshot umount",
@@ -159,7 +165,8 @@ class PoolConfirmationTest {
   void noCommandIsForgotten() {
     var asking = new TreeSet<>(ASKING.keySet());
     asking.add("volume mount"); // not destructive; prompts only for another user's pool
-    asking.add("snapshot mount"); asking.add("volume attach");
+    asking.add("snapshot mount");
+    asking.add("volume attach");
     assertThat(commands.ofPools("--yes", "--dir")).isEqualTo(asking);
     assertThat(commands.ofPools("--dry-run", "--dir")).isEqualTo(DRY.keySet());
     assertThat(commands.having("--dry-run")).containsAll(commands.ofPools("--yes", "--dir"));

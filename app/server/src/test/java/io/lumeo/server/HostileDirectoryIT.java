@@ -1,7 +1,5 @@
 package io.lumeo.server;
 
-import io.lumeo.service.mount.AttachmentController;
-
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import static java.nio.file.StandardWatchEventKinds.ENTRY_CREATE;
 import static java.util.Map.entry;
@@ -15,6 +13,7 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.service.client.DirectoryPoolStorageSystem;
 import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.service.local.StorageSystemLocator;
+import io.lumeo.service.mount.AttachmentController;
 import io.lumeo.service.pool.OfflinePoolAuditor;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.plan.Change;
@@ -194,7 +193,10 @@ class HostileDirectoryIT {
       assertThat(run(MOUNT.replace("--dry-run", "--yes")).output())
           .startsWith("lumeo: " + named)
           .contains("its NBD socket is served by user root");
-      assertThat(AttachmentController.forThisProcess().list(it -> pool.toString().equals(it.directory()))).isEmpty();
+      assertThat(
+              AttachmentController.forThisProcess()
+                  .list(it -> pool.toString().equals(it.directory())))
+          .isEmpty();
     }
   }
 

@@ -294,9 +294,12 @@ class NativePoolOperationsTest {
         .contains("8 MiB reclaimed");
   }
 
-  @Test void restoringInPlaceAsksFirst() { lumeo.ok("snapshot create images:web@old");
+  @Test
+  void restoringInPlaceAsksFirst() {
+    lumeo.ok("snapshot create images:web@old");
 
-lumeo.fails(2, "consume the snapshot", "snapshot restore images:web@old --in-place"); }
+    lumeo.fails(2, "consume the snapshot", "snapshot restore images:web@old --in-place");
+  }
 
   @Test
   void itsLocksAreWhereTheAgentHasThem() {

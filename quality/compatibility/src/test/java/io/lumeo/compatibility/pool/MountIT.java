@@ -95,7 +95,6 @@ class MountIT {
     lumeo.umount("v");
     assertThat(mountPoint).isEmptyDirectory();
     assertThat(leftOnTheMachine()).isEmpty();
-    
 
     lumeo.mount("v", mountPoint);
     expectSame(content, mountPoint);
@@ -171,7 +170,6 @@ class MountIT {
                 + " writable volume\n");
 
     assertThat(leftOnTheMachine()).isEmpty();
-    
   }
 
   @Test
@@ -186,10 +184,13 @@ class MountIT {
         new String[] {
           "snapshot rollback v --to s",
           "volume resize v 512M",
-          "volume delete v", "volume rename v w", "pool set --read-only",
+          "volume delete v",
+          "volume rename v w",
+          "pool set --read-only",
           "pool message delete " + id
         }) {
-      var words = (command + (command.matches(".* (rename|set) .*") ? "" : " --yes")).split(" ", -1);
+      var words =
+          (command + (command.matches(".* (rename|set) .*") ? "" : " --yes")).split(" ", -1);
       assertThat(lumeo.run((Object[]) words).expectExit(7).stderr())
           .as(command)
           .startsWith(
@@ -217,7 +218,8 @@ class MountIT {
     var encrypted = Files.write(scratch.resolve("encrypted"), header.array());
     lumeo.run("volume", "create", "e", "1G", "--external-origin", encrypted).expectSuccess();
     var mount = lumeo.run("volume", "mount", "e", mountPoint, "--fs", "xfs");
-    assertThat(mount.stderr()).contains("'e' is encrypted; get a device with 'lumeo volume attach e'");
+    assertThat(mount.stderr())
+        .contains("'e' is encrypted; get a device with 'lumeo volume attach e'");
 
     var table = ByteBuffer.allocate(4096).putShort(510, (short) 0x55aa);
     var disk = Files.write(scratch.resolve("partitioned"), table.array());
@@ -237,8 +239,6 @@ class MountIT {
     }
     assertThat(leftOnTheMachine()).isEmpty();
   }
-
-  
 
   @Test
   void setuidProgramsAndDeviceFilesRequireOptIn() throws Exception {
