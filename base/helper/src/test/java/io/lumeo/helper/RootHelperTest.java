@@ -8,6 +8,7 @@ import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.LocalCommandRunner;
+import io.lumeo.filesystem.FileSystemFreeze;
 import io.lumeo.filesystem.MountSandbox;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -88,6 +89,21 @@ class RootHelperTest {
       var readMore = Stream.concat(read.stream(), Stream.of("/dev/zero")).toList();
       assertThatThrownBy(() -> helper.run(HostCommand.of(readMore)))
           .isInstanceOf(HostCommandException.NotStarted.class)
+          .hasMessageContaining("is not allowed by the helper");
+    }
+  }
+
+  @Test
+  void fileSystemThatIsNotOnTheVolumeIsNotFrozen() throws Exception {
+    var socket = directory.resolve("socket");
+    var snapshot = List.of("lvm", "lvcreate", "--config", CONFIG, "-s", "-n", "s", "vg/data");
+    var result = new CommandResult(0, "", "", Duration.ZERO, false);
+    try (var _ = RootHelperServer.start(socket, answering(result), ME)) {
+      var helper = new RootHelperClient(socket, answering(result));
+
+      assertThat(helper.run(HostCommand.of(snapshot))).isEqualTo(result);
+      assertThatThrownBy(
+              () -> helper.run(HostCommand.of(FileSystemFreeze.wrap(List.of("/"), snapshot))))
           .hasMessageContaining("is not allowed by the helper");
     }
   }

@@ -81,7 +81,15 @@ class NbdClientExportsTest {
               server.server, new UnixDomainPrincipal(owner.owner(), owner.group()));
       assertThat(exports.list()).isEmpty();
       for (var name :
-          List.of("disk", "reconnect/disk", "refresh/disk", "trim-zeroes/disk", "missing", "")) {
+          List.of(
+              "disk",
+              "reconnect/disk",
+              "refresh/disk",
+              "trim-zeroes/disk",
+              "identify/disk",
+              "generation/0/disk",
+              "missing",
+              "")) {
         assertThatThrownBy(() -> exports.open(name)).isInstanceOf(StorageException.Denied.class);
       }
       assertThat(server.exports.openedCount()).isZero();

@@ -381,7 +381,9 @@ class CsiDriverIT {
 
     assertThat(csi.publish(csi.create(small), XFS)).isEmptyDirectory();
 
-    small.setName("limited").getCapacityRangeBuilder().setLimitBytes(100 * MIB);
+    small
+        .setName("limited")
+        .setCapacityRange(Csi.CapacityRange.newBuilder().setLimitBytes(100 * MIB));
     assertFails(Code.OUT_OF_RANGE, () -> csi.create(small));
   }
 

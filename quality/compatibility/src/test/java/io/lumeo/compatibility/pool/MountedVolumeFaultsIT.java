@@ -69,7 +69,7 @@ class MountedVolumeFaultsIT {
             """
             captured() { lumeo volume mount "$1" old; grep -x "$2" old/f; umount old; }
             echo policy >mnt/f
-            lumeo policy add v --daily --id p
+            lumeo policy add v --daily --name p
             lumeo policy run p
             captured v@latest policy
             echo clone >mnt/f
@@ -78,7 +78,7 @@ class MountedVolumeFaultsIT {
             echo backup >mnt/f
             echo password >secret
             lumeo backup create v ./repository --password-file secret 2>&1
-            lumeo backup restore ./repository v@latest restored --password-file secret
+            lumeo backup restore ./repository v@latest ./pool --to restored --password-file secret
             captured restored backup
             """);
 
