@@ -57,30 +57,6 @@ test('as long as alerts last, no page calls their subjects healthy', async ({ br
   await visit.end();
 });
 
-test('a channel and a growth rule are added and removed', async ({ browser }) => {
-  const visit = await Visit.signedIn(browser, 'administrator');
-  const { page } = visit;
-  await visit.go('/alerts');
-  await page.getByRole('button', { name: 'Add channel' }).click();
-  await page.getByLabel('Name', { exact: true }).fill('chat');
-  await page.getByLabel('URL').fill('http://127.0.0.1:1/key');
-  await page.getByLabel('Skip the test message').check();
-  await visit.confirm('Create');
-  await page.getByText('receives all alerts').waitFor();
-  await page.getByRole('button', { name: 'Delete: chat' }).click();
-  await visit.confirm('Delete');
-
-  // The threshold is above the usage, so the volume keeps its alert for the tests below.
-  await visit.go('/volumes/nas/letters');
-  await page.getByRole('button', { name: 'Set auto-extend' }).click();
-  await page.getByLabel('Usage threshold').fill('99');
-  await visit.confirm('Save');
-  await page.getByText('by 20% when 99 % full').waitFor();
-  await page.getByRole('button', { name: 'Turn off auto-extend' }).click();
-  await expect.poll(() => api('GET', '/growth-rules')).toEqual([]);
-  await visit.end();
-});
-
 test('an alert is silenced for a while, with a reason, and told of again', async ({ browser }) => {
   const visit = await Visit.signedIn(browser, 'operator');
   const { page } = visit;
@@ -134,5 +110,28 @@ test('every alert of the demonstration data goes away by its own buttons', async
   expect(await api('GET', '/silences')).toEqual([]);
   await visit.go('/hosts');
   await expect.poll(() => visit.page.getByRole('cell', { name: 'Healthy' }).count()).toBe(2);
+  await visit.end();
+});
+
+test('a channel and a growth rule are added and removed', async ({ browser }) => {
+  const visit = await Visit.signedIn(browser, 'administrator');
+  const { page } = visit;
+  await visit.go('/alerts');
+  await page.getByRole('button', { name: 'Add channel' }).click();
+  await page.getByLabel('Name', { exact: true }).fill('chat');
+  await page.getByLabel('URL').fill('http://127.0.0.1:1/key');
+  await page.getByLabel('Skip the test message').check();
+  await visit.confirm('Create');
+  await page.getByText('receives all alerts').waitFor();
+  await page.getByRole('button', { name: 'Delete: chat' }).click();
+  await visit.confirm('Delete');
+
+  await visit.go('/volumes/nas/letters');
+  await page.getByRole('button', { name: 'Set auto-extend' }).click();
+  await page.getByLabel('Usage threshold').fill('99');
+  await visit.confirm('Save');
+  await page.getByText('by 20% when 99 % full').waitFor();
+  await page.getByRole('button', { name: 'Turn off auto-extend' }).click();
+  await expect.poll(() => api('GET', '/growth-rules')).toEqual([]);
   await visit.end();
 });

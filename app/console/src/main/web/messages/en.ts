@@ -89,6 +89,7 @@ export const en = {
     'copy.begin': 'Begin a copy',
     'copy.seal': 'Seal a copy',
     'copy.complete': 'Complete a copy',
+    'grow.fill': 'Grow a file system to its volume',
     'grow.delegate': 'Delegate auto-extension to LVM',
     'file.delete': 'Delete a file',
     'hold.create': 'Hold a snapshot',

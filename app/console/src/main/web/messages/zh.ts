@@ -87,6 +87,7 @@ export const zh: Messages = {
     'copy.begin': '开始复制',
     'copy.seal': '封存副本',
     'copy.complete': '完成复制',
+    'grow.fill': '将文件系统扩大到卷的容量',
     'grow.delegate': '由 LVM 自行扩容',
     'file.delete': '删除文件',
     'hold.create': '锁定保留快照',

@@ -8,6 +8,10 @@ import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.lvm.SimulatedHost;
+import io.lumeo.storage.ForwardingStorageSystem;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Plan;
 import io.lumeo.testing.FakeDriver;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,6 +19,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -63,7 +70,21 @@ class HostWorkerTest {
   void aFileSystemThatFillsInBurstsGrowsAtEachPoll(@TempDir Path directory) throws Exception {
     try (var place = new AgentFixture(directory)) {
       place.configure("growth: [{name: h, volume: v, step: 300M, maximum: 2G}]");
-      var rack = new FakeDriver().open("host", Map.of(), directory, place.time);
+      // As on pools and clusters, the plan to grow a file system is never empty.
+      var rack =
+          new ForwardingStorageSystem(
+              new FakeDriver().open("host", Map.of(), directory, place.time)) {
+            @Override
+            public Plan plan(Change change) throws StorageSystemException {
+              return super.plan(
+                  change instanceof Change.GrowFileSystem
+                      ? new Change.SetTags(
+                          change.subject(),
+                          new TreeSet<>(Set.of(UUID.randomUUID().toString())),
+                          new TreeSet<>())
+                      : change);
+            }
+          };
       var contents = FakeDriver.opened("host", directory);
       var volume = contents.thinVolume("upper", "v", 300L << 20);
       var work =

@@ -44,7 +44,11 @@ record NodeMaintenanceRunner(ClusterService cluster, WaitOptions options, Result
                 ? Optional.empty()
                 : Optional.of(
                     "%s has %s left"
-                        .formatted(node, HumanFormat.count(seen.remainingExtents(), "extent"))),
+                        .formatted(
+                            node,
+                            seen.remainingExtents() instanceof Integer left
+                                ? HumanFormat.count(left, "extent")
+                                : "extents")),
         "%s is empty; stop it, then run: %s"
             .formatted(node, options.command("cluster", "remove", node)));
   }

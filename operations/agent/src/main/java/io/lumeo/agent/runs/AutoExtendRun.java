@@ -23,8 +23,10 @@ import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -43,6 +45,7 @@ public final class AutoExtendRun {
   /// File system overhead is less than that.
   private static final int SUSPICIOUS_PART = 10;
 
+  private static final String FILL = "grow.fill";
   private static final String DELEGATE = "grow.delegate";
 
   /// The problem kinds of growth.
@@ -64,6 +67,10 @@ public final class AutoExtendRun {
 
   /// Volumes whose file system could not be grown yet.
   private final Set<String> halfGrown = new HashSet<>();
+
+  /// The volume sizes to which file systems were grown, by uuid. Only some drivers can tell whether
+  /// a file system fills its volume.
+  private final Map<String, Long> filledBytes = new HashMap<>();
 
   /// The report and start of the current or last run.
   private JobRunReport report = new JobRunReport();
@@ -94,6 +101,9 @@ public final class AutoExtendRun {
         run(item, inventory);
       }
     }
+    filledBytes
+        .keySet()
+        .retainAll(items.stream().map(AutoExtendCandidate::uuid).collect(Collectors.toSet()));
     // A snapshot that could not be extended has been deleted, or a rule taken away.
     var names = items.stream().map(AutoExtendCandidate::name).collect(Collectors.toSet());
     context.state().problems().clearMissing(context.name(), CODES, names);
@@ -192,24 +202,55 @@ public final class AutoExtendRun {
           ("%s; the file system must first grow to the current size of volume %s before the"
                   + " volume is extended")
               .formatted(grow.reason(), item.name());
-      act(item, new Change.GrowFileSystem(item.uuid()), reason);
-    } else {
-      act(item, item.change(grow.toBytes()), grow.reason());
+      if (!fill(item, reason) || context.isDry() || !stillNeedsGrowth(item)) {
+        return;
+      }
     }
+    if (act(item, item.verb(), item.change(grow.toBytes()), grow.reason())
+        && item.growsFileSystem()) {
+      filledBytes.put(item.uuid(), grow.toBytes());
+    }
+  }
+
+  /// Whether growing the file system added nothing, because it already filled its volume.
+  private boolean stillNeedsGrowth(AutoExtendCandidate item) {
+    try {
+      return reload(item, context.system().inventory())
+          .filter(it -> it.facts().usage().sizeBytes() <= item.facts().usage().sizeBytes())
+          .isPresent();
+    } catch (StorageSystemException failure) {
+      report.add(item.name(), new JobActionResult.Failed(failure.getMessage(), false));
+      return false;
+    }
+  }
+
+  /// Grows a file system to the size of its volume. This is no extension, and starts no cool-down.
+  private boolean fill(AutoExtendCandidate item, String reason) throws IOException {
+    boolean isDone = act(item, FILL, new Change.GrowFileSystem(item.uuid()), reason);
+    if (isDone) {
+      filledBytes.put(item.uuid(), item.facts().sizeBytes());
+    }
+    return isDone;
+  }
+
+  private boolean wasFilled(AutoExtendCandidate item) {
+    return filledBytes.getOrDefault(item.uuid(), 0L) == item.facts().sizeBytes();
   }
 
   /// Whether its file system is known to fill a volume.
   private boolean isFilled(AutoExtendCandidate item) {
     try {
-      return context.system().plan(new Change.GrowFileSystem(item.uuid())).isEmpty();
+      return wasFilled(item)
+          || context.system().plan(new Change.GrowFileSystem(item.uuid())).isEmpty();
     } catch (StorageSystemException unknown) {
       return false; // the attempt to grow it reports and audits the error
     }
   }
 
   /// Makes a change, reports a failure as a problem, and returns whether it succeeded.
-  private boolean act(AutoExtendCandidate item, Change change, String reason) throws IOException {
-    var result = attempt(item, item.verb(), change, reason);
+  private boolean act(AutoExtendCandidate item, String verb, Change change, String reason)
+      throws IOException {
+    var result = attempt(item, verb, change, reason);
     var failure = result.isSuccess() ? null : "%s; %s".formatted(reason, result.message());
     context.report(EXTENSION_FAILED, item.name(), failure);
     return result.isSuccess();
@@ -234,7 +275,7 @@ public final class AutoExtendRun {
   /// Adds the spare devices to the volume group, then decides again from the host's new state.
   private void addDevices(AutoExtendCandidate item, AutoExtendDecision.AddDevices add)
       throws IOException {
-    if (!act(item, new Change.AddDevices(item.group(), add.devices()), add.reason())
+    if (!act(item, item.verb(), new Change.AddDevices(item.group(), add.devices()), add.reason())
         || context.isDry()) {
       return;
     }
@@ -339,7 +380,9 @@ public final class AutoExtendRun {
   /// Finishes the growth of a volume that is larger than its file system.
   private void finishFileSystem(AutoExtendCandidate item) throws IOException {
     var gap = item.facts().sizeBytes() - item.facts().usage().sizeBytes();
-    if (!item.growsFileSystem() || gap <= item.facts().sizeBytes() / SUSPICIOUS_PART) {
+    if (!item.growsFileSystem()
+        || wasFilled(item)
+        || gap <= item.facts().sizeBytes() / SUSPICIOUS_PART) {
       halfGrown.remove(item.name());
       return;
     }
@@ -350,7 +393,7 @@ public final class AutoExtendRun {
     var change = new Change.GrowFileSystem(item.uuid());
     halfGrown.add(item.name());
     try {
-      if (context.system().plan(change).isEmpty() || act(item, change, reason)) {
+      if (context.system().plan(change).isEmpty() || fill(item, reason)) {
         halfGrown.remove(item.name());
       }
     } catch (StorageSystemException failure) {

@@ -569,7 +569,7 @@ class AutoExtendRunTest {
 
     var grown = system.inventory().volume(raw).orElseThrow();
     assertThat(grown.fileSystem().usage().sizeBytes()).isEqualTo(20 * GIB);
-    assertThat(place.records("grow.file-system").getFirst().entry().reason())
+    assertThat(place.records("grow.fill").getFirst().entry().reason())
         .contains("vg0/raw is larger than its file system");
   }
 

@@ -12,7 +12,9 @@ import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.policies.SizeOrPercent;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -99,7 +101,7 @@ public record GrowthRuleService(ServiceContext context) {
       var sources = own.isPresent() ? editor(before).set(name, keys) : editor(before).add(keys);
       var after = store.parse(sources);
       var rule = volumeRules(after).filter(it -> it.name().equals(name)).findFirst().orElseThrow();
-      requireEffective(before.configuration(), host, rule, after.growth());
+      requireEffective(before.configuration(), host, volume, rule, after.growth());
       store.checkWritable(sources);
       if (!context.dryRun()) {
         store.replace(
@@ -165,18 +167,26 @@ public record GrowthRuleService(ServiceContext context) {
   }
 
   private void requireEffective(
-      Configuration configuration, String host, GrowthSettings rule, List<GrowthSettings> all)
+      Configuration configuration,
+      String host,
+      Volume volume,
+      GrowthSettings rule,
+      List<GrowthSettings> all)
       throws StorageSystemException, IOException {
     var settings =
         configuration.hosts().stream()
             .filter(it -> it.name().equals(host))
             .findFirst()
             .orElseThrow();
-    var inventory = context.open(configuration, settings).system().inventory();
-    var ineffective = IneffectiveSetting.of(rule, all, List.of(inventory));
+    var system = context.open(configuration, settings).system();
+    var ineffective = IneffectiveSetting.of(rule, all, List.of(system.inventory()));
     if (ineffective.isPresent()) {
       throw new StorageSystemException.Refused(
           "the growth rule would have no effect: " + ineffective.get().reason());
+    }
+    if (rule.target() instanceof GrowthSettings.VolumeTarget target
+        && target.fileSystem() == GrowthSettings.FileSystemAction.GROW) {
+      system.plan(new Change.GrowFileSystem(volume.uuid())); // fails without the privileges for it
     }
   }
 
