@@ -46,9 +46,9 @@ record NodeMaintenanceRunner(ClusterService cluster, WaitOptions options, Result
                     "%s has %s left"
                         .formatted(
                             node,
-                            seen.remainingExtents() instanceof Integer left
-                                ? HumanFormat.count(left, "extent")
-                                : "extents")),
+                            Optional.ofNullable(seen.remainingExtents())
+                                .map(left -> HumanFormat.count(left, "extent"))
+                                .orElse("extents"))),
         "%s is empty; stop it, then run: %s"
             .formatted(node, options.command("cluster", "remove", node)));
   }
