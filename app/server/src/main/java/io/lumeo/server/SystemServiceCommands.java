@@ -4,6 +4,7 @@ import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.PoolLocationOptions;
 import io.lumeo.service.local.PoolDirectoryLocator;
 import io.lumeo.service.local.ProcessEnvironment;
+import io.lumeo.service.mount.ShutdownUnmounter;
 import io.lumeo.service.pool.PoolUnitService;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -38,7 +39,7 @@ final class SystemServiceCommands {
     if (!unit.managesFileSystems()) {
       console.warn(
           ("user %s cannot freeze, grow or trim mounted file systems, so scheduled snapshots are only"
-                  + " crash-consistent; to change that, give the directory to root and install it again")
+                  + " crash-consistent; install lumeo-helper.service, which the Debian package includes")
               .formatted(unit.user()));
     }
   }
@@ -50,6 +51,15 @@ final class SystemServiceCommands {
       throws IOException, InterruptedException {
     var name = PoolUnitService.ofHost().uninstall(orDefault(directory));
     console.print("stopped and removed %s; the pool is unchanged%n".formatted(name));
+  }
+
+  @Command(
+      name = "shutdown",
+      description = "Release all attached volumes; systemd runs this at shutdown.")
+  void shutdown() throws IOException {
+    if (!ShutdownUnmounter.run(console::warn)) {
+      console.print("the machine is not shutting down, so the volumes stay attached\n");
+    }
   }
 
   private Path orDefault(@Nullable Path directory) throws IOException {

@@ -58,6 +58,7 @@ class ManPagesTest {
     try (var all = Files.list(DIRECTORY)) {
       all.forEach(file -> files.add(String.valueOf(file.getFileName())));
     }
+    assertThat(files.remove("mount.lumeo.8")).as("the handwritten page").isTrue();
     assertThat(files).as("rewrite them with -Drewrite=true").isEqualTo(pages.keySet());
     for (var page : pages.entrySet()) {
       assertThat(Files.readString(DIRECTORY.resolve(page.getKey())))

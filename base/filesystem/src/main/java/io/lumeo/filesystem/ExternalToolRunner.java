@@ -51,15 +51,20 @@ public final class ExternalToolRunner {
   }
 
   /// The arguments that start a program in a control group of its own, because stopping a service
-  /// or a container kills every process in its group. Empty without systemd.
+  /// or a container kills every process in its group. A shutdown stops it last, and can still start
+  /// it. Empty without systemd.
   ///
-  /// @param properties of the scope unit, such as `After=network.target`
-  public static List<String> ownScope(String... properties) {
+  /// @param description one line; the default is the command, and a script would break the unit
+  ///   file
+  public static List<String> ownScope(String description) {
     return hasSystemd()
-        ? Stream.concat(
-                Stream.of("systemd-run", "--scope", "--quiet", "--collect"),
-                Stream.of(properties).map("--property="::concat))
-            .toList()
+        ? List.of(
+            "systemd-run",
+            "--scope",
+            "--quiet",
+            "--collect",
+            "--description=Lumeo: " + description,
+            "--property=DefaultDependencies=no")
         : List.of();
   }
 

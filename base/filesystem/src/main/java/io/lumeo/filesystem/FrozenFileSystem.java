@@ -66,7 +66,7 @@ public final class FrozenFileSystem {
   /// @throws IOException if it is not frozen in time; it then does not stay frozen
   public static FrozenFileSystem freeze(Path mountPoint, String device, Path lock, Duration timeout)
       throws IOException {
-    var command = new ArrayList<>(ExternalToolRunner.ownScope());
+    var command = new ArrayList<>(ExternalToolRunner.ownScope("freeze of device " + device));
     command.addAll(
         List.of(
             "setsid",

@@ -96,6 +96,18 @@ public record FileSystemContract(
               grep -x last mnt/note
               umount mnt
               lumeo volume detach "${p}w"
+
+              lumeo volume create "${p}raw" 16M
+              device=$(lumeo volume attach "${p}raw")
+              yes | head -c 1M >expected
+              dd if=expected of="$device" bs=1M conv=fsync
+              lumeo snapshot create "${p}raw" shared
+              # A device may refuse to zero by punching, but must not keep the data.
+              fallocate -p -o 4096 -l 8192 "$device" || fallocate -z -o 4096 -l 8192 "$device"
+              fallocate -p -o 4096 -l 8192 expected
+              dd if="$device" of=actual bs=1M count=1 iflag=direct
+              lumeo volume detach "${p}raw"
+              cmp expected actual
               """,
           "shrink a volume that is not mounted",
               """

@@ -76,6 +76,15 @@ record AttachmentResolver(LocalServiceContext context) {
         attachment, new StorageAddress(system, path), volume, directory, state.written());
   }
 
+  /// Fails unless a pool's server is running. At boot the pool's disk may still be missing, and
+  /// [#resolve] would lock the pool while its server tries to open it.
+  void requirePoolServer(StorageAddress address) throws StorageSystemException, IOException {
+    var directory = directory(address);
+    if (directory.isPresent() && GatewayDirectory.at(directory.get()).isEmpty()) {
+      serverSocket(directory.get());
+    }
+  }
+
   /// The gateway resolves `VOLUME` and `VOLUME@SNAPSHOT` as export names.
   private static Target withoutCredentials(
       GatewayDirectory gateway, String name, Attachment.Purpose purpose, boolean readOnly)

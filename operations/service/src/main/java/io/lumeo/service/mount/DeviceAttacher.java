@@ -263,7 +263,7 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
             .resolve(device.getFileName())
             .resolve(isLoop(device) ? LOOP_BACKEND : NBD_BACKEND);
     var backend = isLoop(device) ? proxy(directory).file() : directory;
-    var command = new ArrayList<>(ExternalToolRunner.ownScope());
+    var command = new ArrayList<>(ExternalToolRunner.ownScope("cleanup of " + device));
     command.addAll(
         List.of(
             "env",
@@ -358,6 +358,7 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
     if (attachment.isDirect()) {
       return Path.of(source.address()).toRealPath();
     }
+    ShutdownUnmounter.register(attachment);
     var kernel = loadKernelClient();
     if (kernel.isPresent()) {
       proxy(directory).startNbd(attachment);

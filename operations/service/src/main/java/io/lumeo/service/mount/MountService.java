@@ -108,9 +108,13 @@ public record MountService(LocalServiceContext context) {
         StorageWaiter.await(
             options.timeout(),
             context::warn,
-            () ->
-                new AttachmentResolver(context)
-                    .resolve(address, Attachment.Purpose.MOUNT, options.readOnly()));
+            () -> {
+              var resolver = new AttachmentResolver(context);
+              if (options.timeout().isPositive()) {
+                resolver.requirePoolServer(address);
+              }
+              return resolver.resolve(address, Attachment.Purpose.MOUNT, options.readOnly());
+            });
     var attachment = target.attachment();
     var mountPoint = VolumeMounter.canonical(options.mountPoint());
     if (Files.exists(mountPoint, LinkOption.NOFOLLOW_LINKS) && !Files.isDirectory(mountPoint)) {
@@ -206,7 +210,7 @@ public record MountService(LocalServiceContext context) {
             Objects.requireNonNull(entry).source(), null, entry.target(), false, null, false);
   }
 
-  /// Checks that no volume is attached from a pool, whose metadata is about to be replaced.
+  /// Checks that no volume is attached from a pool.
   ///
   /// @throws StorageException.Busy if one is
   public static void requireNoAttachment(Path directory) throws IOException {

@@ -21,6 +21,9 @@ record PersistentMounts(FstabFile fstab) {
   /// Only for [#warningFor]. The volume is mounted by name, so that a restored one takes its place.
   private static final String UUID_OPTION = "x-lumeo.uuid=";
 
+  /// The default of 90 seconds is too short for a file system check.
+  private static final String TIMEOUT_OPTION = "x-systemd.mount-timeout=";
+
   /// Adds or replaces the line of a volume. Its server starts after the local file systems, and a
   /// missing volume must not stop the boot.
   ///
@@ -29,6 +32,10 @@ record PersistentMounts(FstabFile fstab) {
       throws IOException {
     var all = new LinkedHashSet<>(options);
     all.addAll(List.of("_netdev", "nofail", UUID_OPTION + attachment.id()));
+    if (options.stream().noneMatch(option -> option.startsWith(TIMEOUT_OPTION))) {
+      all.add(TIMEOUT_OPTION + "1h");
+    }
+    StorageUnits.serving(attachment).forEach(unit -> all.add("x-systemd.after=" + unit));
     fstab.put(address.toString(), mountPoint.toString(), List.copyOf(all));
     reloadSystemd();
   }

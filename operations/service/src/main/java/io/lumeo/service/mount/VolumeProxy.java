@@ -65,7 +65,7 @@ record VolumeProxy(Path directory, ExternalToolRunner tools) {
   void resize(VolumeSource source, long sizeBytes) throws IOException {
     var node = CLIENT_NODE + Long.toHexString(System.nanoTime());
     try (var monitor = QemuMonitor.connect(monitor())) {
-      monitor.execute("blockdev-add", source.blockdev(node));
+      monitor.execute("blockdev-add", source.blockdev(node, isFuse()));
       monitor.execute("blockdev-reopen", Map.of("options", List.of(volumeNode(source, node))));
       for (var other : (List<?>) monitor.execute("query-named-block-nodes", Map.of("flat", true))) {
         if (Json.at(other, "node-name") instanceof String name
@@ -142,16 +142,11 @@ record VolumeProxy(Path directory, ExternalToolRunner tools) {
 
   private void launch(VolumeSource source, List<String> server) throws IOException {
     tools.requireInstalled(PACKAGE, PROGRAM);
-    // At shutdown, units stop in the reverse order.
-    var command =
-        new ArrayList<>(
-            ExternalToolRunner.ownScope(
-                "After=lumeo-server.service lumeofs-gateway.service network.target",
-                "Before=containerd.service docker.service kubelet.service"));
+    var command = new ArrayList<>(ExternalToolRunner.ownScope("proxy of an attached volume"));
     command.add("env");
-    command.addAll(source.environment());
+    command.addAll(source.environment(isFuse()));
     command.addAll(List.of(PROGRAM, "--daemonize", "--pidfile", pidFile().toString()));
-    command.addAll(List.of("--blockdev", Json.writeString(source.blockdev(CLIENT_NODE))));
+    command.addAll(List.of("--blockdev", Json.writeString(source.blockdev(CLIENT_NODE, isFuse()))));
 
     command.addAll(List.of("--chardev", "socket,id=qmp,server=on,wait=off,path=" + monitor()));
     command.addAll(List.of("--monitor", "chardev=qmp"));
@@ -163,6 +158,11 @@ record VolumeProxy(Path directory, ExternalToolRunner tools) {
       var reason = result.output().replaceAll("(?m)^.*\\}: ", "").replace('\n', ' ');
       throw new StorageException.Failed("cannot attach %s: %s".formatted(source.address(), reason));
     }
+  }
+
+  /// A loop device zeroes by punching a hole, which the FUSE export of QEMU 7.2 sends as a trim.
+  private boolean isFuse() {
+    return Files.exists(file());
   }
 
   private static Map<String, Object> volumeNode(VolumeSource source, String client) {

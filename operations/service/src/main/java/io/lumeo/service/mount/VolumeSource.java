@@ -16,6 +16,7 @@ import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -137,16 +138,19 @@ public record VolumeSource(String address, boolean readOnly, @Nullable Long gene
   }
 
   /// The options of QEMU's `blockdev-add`.
-  Map<String, Object> blockdev(String node) throws StorageException {
+  ///
+  /// @param trimZeroes whether a trimmed range must read as zeroes
+  Map<String, Object> blockdev(String node, boolean trimZeroes) throws StorageException {
     var options = new HashMap<String, Object>();
     options.putAll(Map.of("node-name", node, "read-only", readOnly, "discard", "unmap"));
     var unix = UNIX.matcher(address);
     var tcp = TCP.matcher(address);
     if (unix.matches()) {
-      options.putAll(nbdOptions(Map.of("type", "unix", "path", unix.group(2)), unix.group(1)));
+      options.putAll(
+          nbdOptions(Map.of("type", "unix", "path", unix.group(2)), unix.group(1), trimZeroes));
     } else if (tcp.matches()) {
       var server = Map.of("type", "inet", "host", tcp.group(1), "port", tcp.group(2));
-      options.putAll(nbdOptions(server, tcp.group(3)));
+      options.putAll(nbdOptions(server, tcp.group(3), trimZeroes));
     } else if (isDevice()) {
       options.putAll(Map.of("driver", "host_device", "filename", address));
     } else {
@@ -155,21 +159,29 @@ public record VolumeSource(String address, boolean readOnly, @Nullable Long gene
     return options;
   }
 
-  /// The environment that QEMU needs: it has no option for a Ceph keyring.
-  List<String> environment() {
-    return RbdAddress.parse(address).map(rbd -> rbd.options().get("keyring")).stream()
-        .map(keyring -> "CEPH_KEYRING=" + keyring)
-        .toList();
+  /// The environment that QEMU needs: it has no options for a Ceph keyring or for partial discards.
+  List<String> environment(boolean trimZeroes) {
+    var variables = new ArrayList<String>();
+    var rbd = RbdAddress.parse(address);
+    rbd.map(it -> it.options().get("keyring"))
+        .ifPresent(file -> variables.add("CEPH_KEYRING=" + file));
+    if (rbd.isPresent() && trimZeroes) {
+      var inherited = System.getenv().getOrDefault("CEPH_ARGS", "");
+      variables.add("CEPH_ARGS=" + inherited + " --rbd_skip_partial_discard=false");
+    }
+    return variables;
   }
 
-  private Map<String, Object> nbdOptions(Map<String, String> server, String export) {
+  private Map<String, Object> nbdOptions(
+      Map<String, String> server, String export, boolean trimZeroes) {
     return Map.of(
         "driver",
         "nbd",
         "server",
         server,
         "export",
-        (generation == null ? "" : NbdExportPrefix.GENERATION + generation + "/")
+        (trimZeroes && !readOnly ? NbdExportPrefix.TRIM_ZEROES : "")
+            + (generation == null ? "" : NbdExportPrefix.GENERATION + generation + "/")
             + URLDecoder.decode(export, UTF_8),
         "reconnect-delay",
         VolumeProxy.RECONNECT_SECONDS);

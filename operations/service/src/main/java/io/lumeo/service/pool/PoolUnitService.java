@@ -9,6 +9,8 @@ import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.local.PoolDirectoryLocator;
+import io.lumeo.service.mount.MountService;
+import io.lumeo.service.mount.StorageUnits;
 import io.lumeo.thin.volume.PoolFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -24,7 +26,7 @@ import java.util.stream.Stream;
 /// Each pool gets a complete unit file instead of a template, because its user and the location of
 /// Lumeo differ. Mounts are ordered after the unit by its name.
 public final class PoolUnitService {
-  private static final String HELPER_USER = "lumeo";
+  private static final String ROOT = "root";
 
   /// Longer than the unit takes to stop and start.
   private static final Duration TIMEOUT = Duration.ofMinutes(11);
@@ -38,7 +40,11 @@ public final class PoolUnitService {
       RequiresMountsFor=%s
       # Without the pool's disk, the server would create a new pool.
       AssertPathExists=%s
-      After=network.target lumeo-helper.service
+      # By default, multi-user.target would wait for a missing disk too.
+      DefaultDependencies=no
+      Conflicts=shutdown.target
+      Before=shutdown.target
+      After=basic.target network.target lumeo-helper.service
       Wants=%s
 
       [Service]
@@ -66,13 +72,8 @@ public final class PoolUnitService {
   /// An installed service.
   ///
   /// @param user the owner of the pool's directory, who runs the server
-  public record InstalledUnit(String name, String user) {
-    /// Whether the server can freeze, grow and trim mounted file systems. Other users get no access
-    /// to the root helper, because it can also delete any logical volume.
-    public boolean managesFileSystems() {
-      return user.equals("root") || user.equals(HELPER_USER);
-    }
-  }
+  /// @param managesFileSystems whether the server can freeze, grow and trim mounted file systems
+  public record InstalledUnit(String name, String user, boolean managesFileSystems) {}
 
   PoolUnitService(Path unitDirectory, CommandRunner commands) {
     this.unitDirectory = unitDirectory;
@@ -109,7 +110,12 @@ public final class PoolUnitService {
           "no pool found in %s; specify the directory of an existing pool".formatted(directory));
     }
     var pool = directory.toRealPath();
-    var unit = new InstalledUnit(unitName(pool), Files.getOwner(pool).getName());
+    var user = Files.getOwner(pool).getName();
+    var unit =
+        new InstalledUnit(
+            StorageUnits.ofPool(pool),
+            user,
+            user.equals(ROOT) || run("systemctl", "cat", StorageUnits.HELPER).succeeded());
     requireNoOtherServer(pool, unit.name());
 
     var file = unitDirectory.resolve(unit.name());
@@ -131,17 +137,18 @@ public final class PoolUnitService {
 
   /// Stops and removes the unit, and returns its name. The pool stays, and need not exist.
   ///
-  /// @throws IOException if there is no such unit, or systemd fails
+  /// @throws IOException if there is no such unit, a volume is attached, or systemd fails
   /// @throws InterruptedException if the thread is interrupted
   public String uninstall(Path directory) throws IOException, InterruptedException {
     var pool =
         Files.exists(directory) ? directory.toRealPath() : directory.toAbsolutePath().normalize();
-    var name = unitName(pool);
+    var name = StorageUnits.ofPool(pool);
     if (Files.notExists(unitDirectory.resolve(name))) {
       throw new StorageException.NotFound(
           "no service is installed for %s; list them with \"systemctl list-unit-files 'lumeo-pool@*'\""
               .formatted(pool));
     }
+    MountService.requireNoAttachment(pool);
     remove(name);
     return name;
   }
@@ -170,11 +177,6 @@ public final class PoolUnitService {
     runChecked("systemctl", "daemon-reload");
   }
 
-  private String unitName(Path pool) throws IOException, InterruptedException {
-    return runChecked(
-        "systemd-escape", "--template=lumeo-pool@.service", "--path", pool.toString());
-  }
-
   private static String unitText(Path pool, String user, Path launcher, List<String> options)
       throws StorageException {
     var command =
@@ -187,23 +189,22 @@ public final class PoolUnitService {
     return UNIT.formatted(
         quoted(pool.toString()),
         PoolFiles.in(pool).metadata().toString().replace("%", "%%"),
-        user.equals(HELPER_USER) ? "lumeo-helper.service" : "",
+        user.equals(ROOT) ? "" : StorageUnits.HELPER,
         user,
         quoted("JAVA_HOME=" + System.getProperty("java.home")),
         command.stream().map(PoolUnitService::quoted).collect(Collectors.joining(" ")));
   }
 
   private static String quoted(String word) {
-    return '"' + word.replace("%", "%%") + '"';
+    return StorageUnits.quoted(word.replace("%", "%%"));
   }
 
-  private String runChecked(String... command) throws IOException, InterruptedException {
+  private void runChecked(String... command) throws IOException, InterruptedException {
     var result = run(command);
     if (!result.succeeded()) {
       throw new StorageException.Failed(
           "'%s' failed: %s".formatted(String.join(" ", command), result.errorLine()));
     }
-    return result.stdout().strip();
   }
 
   private CommandResult run(String... command) throws IOException, InterruptedException {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.service.mount.StorageUnits;
 import io.lumeo.testing.ScriptedCommandRunner;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -15,7 +16,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// `MachineLifeIT` runs the units under systemd.
 class PoolUnitServiceTest {
-  private static final String NAME = "lumeo-pool@pool.service";
   private static final Path LAUNCHER = Path.of("/opt/100% lumeo/bin/lumeo");
 
   @TempDir private Path units;
@@ -30,14 +30,14 @@ class PoolUnitServiceTest {
         ScriptedCommandRunner.answering(command ->
             command.arguments().contains(failingVerb)
                 ? ScriptedCommandRunner.failure(1, "no bus")
-                : ScriptedCommandRunner.success(NAME));
+                : ScriptedCommandRunner.success(""));
     service = new PoolUnitService(units, systemd);
   }
 
   @Test
   void unitRunsAsTheOwnerUntilItIsUninstalled() throws Exception {
     service.install(pool, LAUNCHER, List.of("--rest=0"));
-    assertThat(units.resolve(NAME))
+    assertThat(units.resolve(StorageUnits.ofPool(pool)))
         .content()
         .contains("User=" + Files.getOwner(pool).getName())
         .contains("\"/opt/100%% lumeo/bin/lumeo\" \"up\" \"" + pool + "\" \"--rest=0\"\n");
@@ -61,7 +61,7 @@ class PoolUnitServiceTest {
     failingVerb = "restart";
     assertThatThrownBy(() -> service.install(pool, LAUNCHER, List.of("--rest=2")))
         .isInstanceOf(StorageException.Failed.class);
-    assertThat(units.resolve(NAME)).content().contains("--rest=1");
+    assertThat(units.resolve(StorageUnits.ofPool(pool))).content().contains("--rest=1");
   }
 
   @Test

@@ -86,6 +86,23 @@ class MountedVolumeFaultsIT {
   }
 
   @ParameterizedTest
+  @ValueSource(strings = {"ignore", "no-passdown"})
+  void punchedRangeReadsAsZeroesInEveryDiscardMode(String mode) {
+    sh(
+        """
+        lumeo pool set --discard %s
+        device=$(lumeo volume attach vol0)
+        trap 'lumeo volume detach vol0' EXIT
+        yes | head -c 1M >expected
+        dd if=expected of=$device bs=1M conv=fsync
+        lumeo snapshot create vol0 shared
+        for it in expected $device; do fallocate -p -o 4K -l 200K $it || fallocate -z -o 4K -l 200K $it; done
+        dd if=$device bs=1M count=1 iflag=direct | cmp expected
+        """
+            .formatted(mode));
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {"ext4", "xfs"})
   void snapshotWithoutAFreezeSaysSoAndShowsAllSyncedFiles(String type) throws IOException {
     sh("umount mnt; lumeo volume create w 400M; lumeo volume mount w mnt --fs " + type);

@@ -1,0 +1,159 @@
+package io.lumeo.service.mount;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.common.RetryWindow;
+import io.lumeo.filesystem.ExternalToolRunner;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+
+/// Releases all attachments at shutdown: after their users have stopped, and before their servers.
+///
+/// Ordering the mount units is not enough. A program can use a mount without declaring that, and
+/// systemd stops the server even if an unmount fails. It also takes a manual mount for a local one,
+/// which cannot be ordered after a service.
+public final class ShutdownUnmounter {
+  private static final DeviceAttacher DEVICES = DeviceAttacher.SYSTEM;
+  private static final ExternalToolRunner TOOLS = DEVICES.tools();
+  private static final String SYSTEMD = "systemd";
+  private static final String UNIT_PREFIX = "lumeo-unmount-";
+
+  /// The first of several units does the work, and the others need not start Java.
+  private static final String STOP_COMMAND =
+      ("/usr/bin/env flock --close %1$s sh -c"
+              + " '! ls %1$s/*.json >/dev/null 2>&1 || exec \"$LAUNCHER\" service shutdown'")
+          .formatted(DEVICES.root());
+
+  /// A line of `systemctl list-jobs`. The jobs that wait for this unit are not running.
+  private static final Pattern OTHER_STOP_JOB =
+      Pattern.compile("(?m)^ *\\d+ +(?!" + UNIT_PREFIX + ")\\S+ +stop +running");
+
+  /// Other units have their own timeouts. systemd cuts the power after 30 minutes.
+  private static final Duration USERS_TIMEOUT = Duration.ofMinutes(15);
+
+  private static final Duration STOP_TIMEOUT = USERS_TIMEOUT.plusMinutes(10);
+  private static final Duration POLL = Duration.ofMillis(200);
+
+  private ShutdownUnmounter() {}
+
+  /// Starts a transient unit that calls [#run] when it stops. Attachments with the same servers
+  /// share one. Does nothing without systemd, or in a program that `bin/lumeo` has not started.
+  static void register(Attachment attachment) throws IOException {
+    var launcher = System.getProperty("lumeo.command");
+    if (launcher == null || !ExternalToolRunner.hasSystemd()) {
+      return;
+    }
+    var after =
+        String.join(
+            " ", StorageUnits.neededBy(attachment).stream().map(StorageUnits::quoted).toList());
+    var program = Path.of(launcher).toAbsolutePath().normalize();
+    var unit = UNIT_PREFIX + UUID.nameUUIDFromBytes((after + program).getBytes(UTF_8));
+    var created =
+        TOOLS.run(
+            SYSTEMD,
+            List.of(
+                "systemd-run",
+                "--unit=" + unit,
+                "--description=Lumeo: attached volumes",
+                "--no-block",
+                "--collect",
+                "--remain-after-exit",
+                "--setenv=LAUNCHER=" + program,
+                "--setenv=JAVA_HOME=" + System.getProperty("java.home"),
+                "--setenv=LUMEO_SUPERVISED=1", // a checkout must not start a build
+                "--property=After=" + after,
+                "--property=IgnoreOnIsolate=yes",
+                "--property=TimeoutStopSec=" + STOP_TIMEOUT.toSeconds(),
+                "--property=ExecStop=" + STOP_COMMAND,
+                "true"));
+    // The unit may exist already. Its start must not wait for the servers of other volumes.
+    var started =
+        TOOLS.run(SYSTEMD, List.of("systemctl", "start", "--job-mode=ignore-dependencies", unit));
+    if (started.exitCode() != 0) {
+      throw new StorageException.Failed(
+          "cannot register '%s' for unmounting at shutdown: %s; %s"
+              .formatted(attachment.displayName(), created.reason(), started.reason()));
+    }
+  }
+
+  /// Releases all attachments, if the machine is shutting down.
+  ///
+  /// @param warnings receives a line for each volume that is not released cleanly
+  /// @return false if the machine is not shutting down
+  /// @throws IOException if systemd or the attachments cannot be queried
+  public static boolean run(Consumer<String> warnings) throws IOException {
+    if (!TOOLS
+        .run(SYSTEMD, List.of("systemctl", "is-system-running"))
+        .output()
+        .equals("stopping")) {
+      return false;
+    }
+    abortUnserved(warnings);
+    awaitUsers();
+    var innermostFirst =
+        LocalAttachmentController.SYSTEM.list(it -> !it.isDirect()).stream()
+            .sorted(Comparator.comparingInt(ShutdownUnmounter::depth).reversed());
+    for (var status : innermostFirst.toList()) {
+      try {
+        VolumeMounter.unmount(status.attachment().id(), true);
+      } catch (IOException e) {
+        flush(status);
+        abort(
+            status.attachment(),
+            "it was flushed, but is still in use: " + e.getMessage(),
+            warnings);
+      }
+    }
+    return true;
+  }
+
+  /// No server can start any more, so its users would wait in vain.
+  private static void abortUnserved(Consumer<String> warnings) throws IOException {
+    for (var attachment : DEVICES.list(it -> !it.isDirect()).keySet()) {
+      DEVICES.recover(attachment);
+      DEVICES
+          .problem(attachment)
+          .ifPresent(problem -> abort(attachment, "unwritten data is lost: " + problem, warnings));
+    }
+  }
+
+  /// Looks twice, because no job runs for a moment between two that are ordered.
+  private static void awaitUsers() throws IOException {
+    var retries = new RetryWindow(USERS_TIMEOUT, POLL);
+    int idle = 0;
+    do {
+      var jobs = TOOLS.run(SYSTEMD, List.of("systemctl", "list-jobs", "--full", "--no-legend"));
+      idle = OTHER_STOP_JOB.matcher(jobs.output()).find() ? 0 : idle + 1;
+    } while (idle < 2 && retries.awaitNextAttempt());
+  }
+
+  private static int depth(AttachmentStatus status) {
+    return status.mountPoints().stream().mapToInt(String::length).max().orElse(0);
+  }
+
+  /// The remount fails if a file is open for writing; the next mount then replays the journal. A
+  /// global sync also reaches the file systems on a partition or on an encrypted device.
+  private static void flush(AttachmentStatus status) throws IOException {
+    TOOLS.run(
+        "mount", List.of("mount", "--options-source=mtab", "-o", "remount,ro", status.device()));
+    TOOLS.run("coreutils", List.of("sync"));
+  }
+
+  /// A failure must not keep the other volumes from being released.
+  private static void abort(Attachment attachment, String reason, Consumer<String> warnings) {
+    warnings.accept("disconnecting '%s'; %s".formatted(attachment.displayName(), reason));
+    try {
+      DEVICES.abort(attachment.id());
+    } catch (IOException e) {
+      warnings.accept(
+          "cannot disconnect '%s': %s".formatted(attachment.displayName(), e.getMessage()));
+    }
+  }
+}
