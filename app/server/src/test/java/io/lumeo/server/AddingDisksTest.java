@@ -80,7 +80,14 @@ class AddingDisksTest {
 
     configure(List.of(Map.of("name", "disk-1", "capacity", "600G"), disk("disk-2", empty), small));
     assertThat(cluster.lumeo(ADD)).contains("has grown disk-1").doesNotContain("restarts");
-    await().atMost(TestTimeouts.HANG).until(() -> disks().getFirst().capacityBytes() == 600L << 30);
+    // It reports no more than its file system has.
+    await()
+        .atMost(TestTimeouts.HANG)
+        .until(() ->
+            disks().getFirst().capacityBytes()
+                >= Math.min(600L << 30, directory.toFile().getUsableSpace() / 10 * 9));
+    assertThat(disks().getFirst().capacityBytes())
+        .isLessThanOrEqualTo(directory.toFile().getTotalSpace());
 
     cluster.nodes().stop(NODE);
     var foreign = directory.resolve("foreign");

@@ -311,9 +311,9 @@ class ClusterApiTest {
     cluster.administration().scan();
 
     assertThat(cluster.lumeo("forecast"))
-        .containsPattern("cluster +pool +data +[\\d.]+ GiB +96 GiB");
+        .containsPattern("cluster +pool +data +[\\d.]+ GiB +[\\d.]+ GiB");
     assertThat(cluster.lumeo("report"))
-        .containsPattern("\\| pool \\| cluster \\| [\\d\\\\.]+ GiB of 96 GiB")
+        .containsPattern("\\| pool \\| cluster \\| [\\d\\\\.]+ GiB of [\\d\\\\.]+ GiB")
         .contains("| pool/ledger | thick | 1 GiB |", "uses 3 GiB of cluster space");
     cluster.lumeo("volume delete ledger --now --yes");
   }

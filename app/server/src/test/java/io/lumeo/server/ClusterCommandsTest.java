@@ -67,16 +67,16 @@ class ClusterCommandsTest {
         .untilAsserted(() ->
             assertThat(cluster.lumeo("cluster status"))
                 .containsPattern("health: +ok")
-                .containsPattern("usable: .* free of 34.13 GiB, at replicas=3\nraw: .* of 128 GiB")
+                .containsPattern("usable: .* free of .* GiB, at replicas=3\nraw: .* of .* GiB")
                 .containsPattern("master-\\d +master +up, leader")
-                .containsPattern("datanode-4 +datanode +up .* zone-1 +32 GiB")
+                .containsPattern("datanode-4 +datanode +up .* zone-1 +[\\d.]+ GiB")
                 .containsPattern("gateway-1 +gateway +up"));
     var json =
         LumeoInProcess.run(
             "cluster nodes -o json --credentials DIR", cluster.nodes().credentials());
 
     assertThat((List<?>) Json.at(ServerFixture.tree(json.output()), "items")).hasSize(8);
-    assertThat(cluster.lumeo("cluster scan")).contains("of 128 GiB allocated");
+    assertThat(cluster.lumeo("cluster scan")).contains("GiB allocated");
   }
 
   @Test

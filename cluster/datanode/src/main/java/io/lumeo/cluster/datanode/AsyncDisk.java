@@ -97,12 +97,9 @@ final class AsyncDisk {
   }
 
   DatanodeStatus.DiskStatus status() {
-    return new DatanodeStatus.DiskStatus(
-        name(),
-        isPerformance(),
-        capacityBytes(),
-        isOnline() ? disk.store().usedBytes() : 0,
-        failure);
+    long usedBytes = isOnline() ? disk.store().usedBytes() : 0;
+    long usableBytes = isOnline() ? disk.store().usableCapacityBytes() : capacityBytes();
+    return new DatanodeStatus.DiskStatus(name(), isPerformance(), usableBytes, usedBytes, failure);
   }
 
   Datanode.DiskTimes times() {

@@ -165,6 +165,11 @@ final class RollbackDetectingStore implements ExtentStore {
   }
 
   @Override
+  public long usableCapacityBytes() {
+    return store.usableCapacityBytes();
+  }
+
+  @Override
   public long usedBytes() {
     return store.usedBytes();
   }

@@ -128,6 +128,11 @@ public final class CachingExtentStore implements ExtentStore {
   }
 
   @Override
+  public long usableCapacityBytes() {
+    return store.usableCapacityBytes();
+  }
+
+  @Override
   public long usedBytes() {
     return store.usedBytes();
   }

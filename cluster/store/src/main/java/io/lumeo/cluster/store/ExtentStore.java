@@ -99,6 +99,12 @@ public interface ExtentStore extends Closeable {
   /// The data capacity. Never blocks.
   long capacityBytes();
 
+  /// The part of the capacity for which the file system under the store has space. It may lag by
+  /// one call. Never blocks.
+  default long usableCapacityBytes() {
+    return capacityBytes();
+  }
+
   /// The space used by all extents, counting shared blocks once. Never blocks.
   long usedBytes();
 

@@ -13,9 +13,11 @@ import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /// The directory of a store, locked against other openers in this process and in others.
 final class ExtentStoreDirectory implements ExtentStoreFileSet {
+  private static final System.Logger LOG = System.getLogger(ExtentStoreDirectory.class.getName());
   private static final String LOCK = "store.lock";
 
   /// Exists while the store is being created, so that an incomplete store is not reported as
@@ -25,6 +27,8 @@ final class ExtentStoreDirectory implements ExtentStoreFileSet {
   private final Path dir;
   private final FileStore fileSystem;
   private final FileDevice lock;
+  private final AtomicBoolean measuring = new AtomicBoolean();
+  private volatile long recentUsableBytes = Long.MAX_VALUE;
   private final Map<ExtentStoreFileType, ExtentStoreFile> files =
       new EnumMap<>(ExtentStoreFileType.class);
 
@@ -133,6 +137,26 @@ final class ExtentStoreDirectory implements ExtentStoreFileSet {
   @Override
   public long usableBytes() throws IOException {
     return fileSystem.getUsableSpace();
+  }
+
+  /// Starts the next measurement on another thread, because a failing disk can block it.
+  @Override
+  public long recentUsableBytes() {
+    if (measuring.compareAndSet(false, true)) {
+      Thread.ofPlatform().daemon().name("lumeo-store-space").start(this::measure);
+    }
+    return recentUsableBytes;
+  }
+
+  private void measure() {
+    try {
+      recentUsableBytes = usableBytes();
+    } catch (IOException e) {
+      // The last value stays; the store's own I/O reports a failed disk.
+      LOG.log(System.Logger.Level.DEBUG, "cannot measure the free space of " + dir, e);
+    } finally {
+      measuring.set(false);
+    }
   }
 
   private Path path(ExtentStoreFileType part) {

@@ -9,4 +9,9 @@ interface ExtentStoreFileSet extends Closeable {
 
   /// The free space of the underlying file system.
   long usableBytes() throws IOException;
+
+  /// A recent value of [#usableBytes], or [Long#MAX_VALUE] if there is none. Never blocks.
+  default long recentUsableBytes() {
+    return Long.MAX_VALUE;
+  }
 }

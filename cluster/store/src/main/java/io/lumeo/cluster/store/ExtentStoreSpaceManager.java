@@ -45,6 +45,14 @@ final class ExtentStoreSpaceManager {
     return totalBlocks * blockBytes;
   }
 
+  /// The file system's free space is rounded down by up to 3 %, so that other writers do not change
+  /// every heartbeat.
+  long usableCapacityBytes() {
+    long free = Math.max(0, files.recentUsableBytes() - FILE_SYSTEM_MARGIN_BYTES) / blockBytes;
+    long step = Math.max(1, Long.highestOneBit(free) / 32);
+    return Math.min(totalBlocks, usedBlocks + free / step * step) * blockBytes;
+  }
+
   long usedBytes() {
     return usedBlocks * blockBytes;
   }

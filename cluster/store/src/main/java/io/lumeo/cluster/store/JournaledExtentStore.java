@@ -401,6 +401,11 @@ public final class JournaledExtentStore implements ExtentStore {
   }
 
   @Override
+  public long usableCapacityBytes() {
+    return space.usableCapacityBytes();
+  }
+
+  @Override
   public long usedBytes() {
     return space.usedBytes();
   }

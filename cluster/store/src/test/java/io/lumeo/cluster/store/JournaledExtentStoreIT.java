@@ -7,6 +7,7 @@ import static io.lumeo.cluster.store.TestDataPatterns.filled;
 import static io.lumeo.cluster.store.TestDataPatterns.holds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.testing.rig.SmallTmpfs;
@@ -53,6 +54,20 @@ class JournaledExtentStoreIT {
         assertThat(holds(store, 1, 2 * BLOCK, 2 * BLOCK, 4)).isTrue();
         assertThat(holds(store, 31, 0, 3 * BLOCK, 3)).isTrue();
       }
+    }
+  }
+
+  @Test
+  void usableCapacityFollowsTheFileSystem() throws IOException {
+    try (var disk = SmallTmpfs.mount(dir, 64);
+        var store = open(4096)) {
+      store.create(1, 0, HEADER);
+      store.write(1, 0, filled(3 * BLOCK, 1));
+      disk.fill();
+      await().until(() -> store.usableCapacityBytes() == store.usedBytes());
+      disk.free();
+      await().until(() -> store.usableCapacityBytes() > store.usedBytes());
+      assertThat(store.usableCapacityBytes()).isLessThan(64 << 20);
     }
   }
 }

@@ -224,8 +224,10 @@ public final class ClusterStatusBuilder {
   }
 
   private static boolean isFull(List<DatanodeStatus.DiskStatus> disks) {
-    return disks.stream().mapToLong(DatanodeStatus.DiskStatus::usedBytes).sum() * 100
-        > disks.stream().mapToLong(DatanodeStatus.DiskStatus::capacityBytes).sum() * FULL_PERCENT;
+    long capacityBytes = disks.stream().mapToLong(DatanodeStatus.DiskStatus::capacityBytes).sum();
+    long usedBytes = disks.stream().mapToLong(DatanodeStatus.DiskStatus::usedBytes).sum();
+    // An empty store on a full file system has no capacity.
+    return capacityBytes == 0 || usedBytes * 100 > capacityBytes * FULL_PERCENT;
   }
 
   private ClusterStatus.RepairStatus repairStatus(

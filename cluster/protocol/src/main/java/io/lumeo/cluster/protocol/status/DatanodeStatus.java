@@ -22,6 +22,7 @@ public record DatanodeStatus(
     @Nullable TierUsage performance) {
   /// The status of a datanode's disk.
   ///
+  /// @param capacityBytes less than configured if its file system lacks the space
   /// @param failure the reason why it was taken offline, or null
   public record DiskStatus(
       String name,
