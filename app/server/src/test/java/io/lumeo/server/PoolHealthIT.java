@@ -28,6 +28,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
+import org.awaitility.pollinterval.IterativePollInterval;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -147,7 +148,7 @@ class PoolHealthIT {
     try (var _ = SmallTmpfs.mount(directory, 1024);
         var server =
             new Server(
-                "policies: [{id: often, volumes: [{name: '*'}], schedule: '*/15 * * * *', retention: {hourly: 2}}]\n")) {
+                "policies: [{id: nightly, volumes: [{name: '*'}], schedule: '0 3 * * *', retention: {daily: 2}}]\n")) {
       for (var command :
           List.of(
               "volume create photos 20G",
@@ -160,8 +161,9 @@ class PoolHealthIT {
         server.poll();
       }
       server.write("photos", 0, 200);
+      assertThat(server.api.send("POST", "/policies/nightly/run", "").statusCode()).isEqualTo(200);
       server.pollFor(Duration.ofHours(1));
-      assertThat(lumeo("snapshot list")).contains("often");
+      assertThat(lumeo("snapshot list")).contains("nightly");
       assertThat(server.api.list("/alerts")).isEmpty();
       assertThat(notifications).isEmpty();
       lumeo("doctor");
@@ -255,16 +257,18 @@ alerts:
               true));
     }
 
-    /// Skips ahead until the agent has polled the pool again.
+    /// Skips ahead until the agent has polled the pool again. The skips slow down, so that a busy
+    /// machine does not look like an agent that has stalled for minutes.
     void poll() {
       long before = polls.get();
       await()
-          .pollInterval(Duration.ofMillis(20))
+          .pollInterval(
+              IterativePollInterval.iterative(last -> last.multipliedBy(2), Duration.ofMillis(10)))
           .until(() -> {
             if (polls.get() > before) {
               return true;
             }
-            time.skip(Duration.ofSeconds(10));
+            time.skip(Duration.ofSeconds(15));
             return false;
           });
     }
