@@ -38,7 +38,8 @@ public final class PlanFormatter {
         && !applied.isEmpty()
         && applied.stream().allMatch(PlanFormatter::isPlain)) {
       lines.add(summary);
-      applied.forEach(result -> lines.addAll(result.outcome().orElseThrow().warningLines()));
+      applied.forEach(
+          result -> warnings(result.outcome().orElseThrow().warnings()).forEach(lines::add));
     } else {
       for (var result : applied.isEmpty() ? results : applied) {
         lines.addAll(outcome(result.plan(), result.outcome().orElseThrow()));

@@ -10,6 +10,7 @@ import io.lumeo.nbd.NbdMetadataContext;
 import io.lumeo.pools.NbdExportController;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.server.cluster.ChangedBlocksMetadataContext;
+import io.lumeo.service.client.ReconnectingClientMarker;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.IncompleteCopyValidator;
@@ -35,6 +36,8 @@ import org.jspecify.annotations.Nullable;
 /// Snapshots are served read-only by name, but are not listed: a pool has many, and a client that
 /// takes the first export must get a volume. The trash is not served.
 public final class PoolNbdExports implements NbdExportProvider {
+  private static final System.Logger LOG = System.getLogger(PoolNbdExports.class.getName());
+
   /// A disconnect takes a moment to be noticed.
   private static final Duration DISCONNECT_GRACE = Duration.ofSeconds(2);
 
@@ -44,6 +47,10 @@ public final class PoolNbdExports implements NbdExportProvider {
   private final ThinVolumeManager volumes;
   private final Map<ThinDeviceId, Integer> open = new HashMap<>(); // guarded by this
   private final Set<ThinDeviceId> reserved = new HashSet<>(); // guarded by this
+
+  private final Map<ThinDeviceId, ReconnectingClientMarker> markers =
+      new HashMap<>(); // guarded by this
+  private boolean stopping; // guarded by this
 
   /// Exports of a pool that the caller owns and closes after the server.
   public PoolNbdExports(ThinVolumeManager volumes) {
@@ -161,7 +168,34 @@ public final class PoolNbdExports implements NbdExportProvider {
 
   private synchronized void leave(ThinDeviceId id) {
     open.computeIfPresent(id, (_, count) -> count == 1 ? null : count - 1);
+    var marker = stopping || open.containsKey(id) ? null : markers.remove(id);
+    try {
+      if (marker != null) {
+        marker.remove();
+      }
+    } catch (IOException e) {
+      LOG.log(System.Logger.Level.WARNING, "cannot forget a client: {0}", e.getMessage());
+    }
     notifyAll();
+  }
+
+  /// A full disk must not keep a guest from its volume.
+  private synchronized void mark(ThinDeviceId id, String uuid) {
+    var marker =
+        new ReconnectingClientMarker(
+            volumes.files().catalog().toAbsolutePath().resolveSibling(".").normalize(), uuid);
+    try {
+      if (markers.putIfAbsent(id, marker) == null) {
+        marker.write();
+      }
+    } catch (IOException e) {
+      LOG.log(System.Logger.Level.WARNING, "cannot record a client: {0}", e.getMessage());
+    }
+  }
+
+  /// Keeps the markers of the clients that are disconnected from now on: they wait for a restart.
+  synchronized void beginStop() {
+    stopping = true;
   }
 
   /// Applies `change` while the volume has no clients and accepts none.
@@ -254,6 +288,13 @@ public final class PoolNbdExports implements NbdExportProvider {
           ? new VolumeExport(
               owner, id, name, new MappingCommittingDevice(thin), description, contentId)
           : this;
+    }
+
+    @Override
+    public void expectUncheckedReconnection() {
+      if (!readOnly()) {
+        owner.mark(id, contentId.orElseThrow().uuid());
+      }
     }
 
     /// Snapshots only: a volume changes while it is read.

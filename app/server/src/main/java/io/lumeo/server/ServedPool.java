@@ -317,6 +317,7 @@ public final class ServedPool implements Closeable {
   @Override
   public void close() throws IOException {
     closing = true;
+    exports.beginStop();
     try (volumes;
         reclaimer) {
       nbd.closeForRestart();

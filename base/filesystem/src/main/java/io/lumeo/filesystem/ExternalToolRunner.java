@@ -2,7 +2,6 @@ package io.lumeo.filesystem;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandRunner;
-import io.lumeo.common.text.HumanFormat;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
@@ -41,7 +40,7 @@ public final class ExternalToolRunner {
       var last = lines.subList(Math.max(0, lines.size() - MAX_REASON_LINES), lines.size());
       return last.isEmpty()
           ? "exit code " + exitCode
-          : HumanFormat.sanitize(String.join("; ", last));
+          : String.join("; ", last).replaceAll("\\p{C}", "?");
     }
   }
 

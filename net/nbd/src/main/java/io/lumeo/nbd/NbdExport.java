@@ -50,6 +50,10 @@ public interface NbdExport extends Closeable {
     return this;
   }
 
+  /// Notes that the client reconnects without [NbdExportPrefix#GENERATION], so that the content
+  /// must not be replaced while it is disconnected.
+  default void expectUncheckedReconnection() {}
+
   /// Releases this connection's hold. The device is closed only if nothing else needs it.
   @Override
   void close() throws IOException;

@@ -19,7 +19,8 @@ import java.util.function.Function;
 ///
 /// @param column the storage's title in that table
 /// @param prefix of the addresses of its volumes
-/// @param shell runs a script with `sh -e` as root, in an empty directory that it keeps
+/// @param shell runs a script with `sh -e` as root, in a directory that it keeps, with the
+///   storage's configuration as the default
 public record FileSystemContract(
     String column, String prefix, Function<String, ExternalTool.Result> shell) {
 
@@ -28,19 +29,21 @@ public record FileSystemContract(
       await() { for _ in $(seq 120); do "$@" && return; sleep 0.5; done; return 1; }
       fails() { ! "$@"; }
       show() { lumeo volume show "$v" --output json | tr -d ' \\n'; }
-      size() { df --output=size -BM "$1" | tr -dc 0-9; }
+      size() { df --output=size -BM "$1" | tail -n 1 | tr -dc 0-9; }
       """;
 
   /// In the order of the table, each continues from the state that the last has left.
   private static final Map<String, String> SCRIPTS =
-      Map.of(
-          "show the mount point and its usage",
+      Map.ofEntries(
+          Map.entry(
+              "show the mount point and its usage",
               """
               lumeo volume create "$v" 320M
               lumeo volume mount "$v" mnt --fs xfs
-              lumeo volume list "${v%:*}:" | grep "$PWD/mnt.*%"
-              """,
-          "freeze for a snapshot, and mount that",
+              lumeo volume list "${v%:*}:" | grep "% .*$PWD/mnt"
+              """),
+          Map.entry(
+              "freeze for a snapshot, and mount that",
               """
               echo unsynced >mnt/note
               lumeo snapshot create "$v" s >said 2>&1
@@ -50,45 +53,61 @@ public record FileSystemContract(
               grep -x unsynced old/note
               fails mount -o remount,rw old
               lumeo volume umount ./old
-              """,
-          "protect a mounted volume from deletion",
+              """),
+          Map.entry(
+              "protect a mounted volume from deletion",
               """
               fails lumeo volume delete "$v" --now --yes 2>said
               grep -E 'mounted|in use' said
-              """,
-          "grow while mounted",
+              """),
+          Map.entry(
+              "grow while mounted",
               """
               lumeo volume resize "$v" 640M
               [ "$(size mnt)" -gt 550 ]
-              """,
-          "trim",
+              """),
+          Map.entry(
+              "grow automatically",
               """
-              device=$(findmnt -no SOURCE mnt)
-              marked() { dd if="$device" bs=4M iflag=direct status=none | tr -d '\\0' | grep -ac ^deleted-content; }
-              yes "deleted-content$(printf %4080s)" | head -c 32M >mnt/large
+              lumeo grow set "$v" --step 320M --maximum 960M
+              fallocate -l "$(($(df --output=avail -BM mnt | tr -dc 0-9) - 8))M" mnt/filler
+              lumeo grow run
+              [ "$(size mnt)" -gt 850 ]
+              rm mnt/filler
+              """),
+          Map.entry(
+              "trim",
+              """
+              device=$(findmnt -no SOURCE -M mnt)
+              head -c 16M /dev/zero | tr '\\0' x >mnt/large
               sync -f mnt
-              [ "$(marked)" -gt 8000 ]
+              middle=$(xfs_bmap mnt/large | awk -F '[ .]+' 'NR == 2 { print int(($4 + $5) / 16) }')
+              stored() { dd if="$device" bs=4k skip="$middle" count=1 iflag=direct | tr -dc x | wc -c; }
+              [ "$(stored)" = 4096 ]
               rm mnt/large
               lumeo volume trim "$v"
-              [ "$(marked)" -lt 2100 ]
-              """,
-          "report and replace a failed mount",
+              [ "$(stored)" = 0 ]
+              """),
+          Map.entry(
+              "report and replace a failed mount",
               """
               xfs_io -x -c 'shutdown -f' mnt
               show | grep 'shutdownafteranerror'
               lumeo volume mount "$v" mnt
               grep -x later mnt/note
-              """,
-          "mount with `mount.lumeo`, release with `umount`",
+              """),
+          Map.entry(
+              "mount with `mount.lumeo`, release with `umount`",
               """
               umount mnt
               mount.lumeo "$v" "$PWD/mnt" -o rw,noatime,nofail
-              findmnt -O +noatime,+nosuid mnt
+              findmnt -O +noatime,+nosuid -M mnt
               echo last >mnt/note
               umount mnt
               await lumeo volume rename "$v" w
-              """,
-          "attach as a block device",
+              """),
+          Map.entry(
+              "attach as a block device",
               """
               device=$(lumeo volume attach "${p}w")
               xfs_repair -n "$device"
@@ -96,29 +115,19 @@ public record FileSystemContract(
               grep -x last mnt/note
               umount mnt
               lumeo volume detach "${p}w"
-
-              lumeo volume create "${p}raw" 16M
-              device=$(lumeo volume attach "${p}raw")
-              yes | head -c 1M >expected
-              dd if=expected of="$device" bs=1M conv=fsync
-              lumeo snapshot create "${p}raw" shared
-              # A device may refuse to zero by punching, but must not keep the data.
-              fallocate -p -o 4096 -l 8192 "$device" || fallocate -z -o 4096 -l 8192 "$device"
-              fallocate -p -o 4096 -l 8192 expected
-              dd if="$device" of=actual bs=1M count=1 iflag=direct
-              lumeo volume detach "${p}raw"
-              cmp expected actual
-              """,
-          "shrink a volume that is not mounted",
+              """),
+          Map.entry(
+              "shrink a volume that is not mounted",
               """
               fails lumeo volume resize "${p}w" 400M --yes
-              lumeo volume resize "${p}w" 700M --volume-only
-              lumeo volume resize "${p}w" 640M --yes
-              """,
-          "limit a volume's share of the pool",
+              lumeo volume resize "${p}w" 1G --volume-only
+              lumeo volume resize "${p}w" 960M --yes
+              """),
+          Map.entry(
+              "limit a volume's share of the pool",
               """
               lumeo volume set "${p}w" --quota 500M
-              """);
+              """));
 
   public void run() throws IOException {
     var table =

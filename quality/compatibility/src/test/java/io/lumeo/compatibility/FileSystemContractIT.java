@@ -9,8 +9,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,7 +26,7 @@ class FileSystemContractIT {
   void pool() throws IOException {
     var pool = scratch.resolve("pool");
     try (var _ = LumeoUpProcess.in(pool)) {
-      new FileSystemContract("pool", pool + ":", this::onHost).run();
+      new FileSystemContract("pool", pool + ":", onHost("LUMEO_DIR", pool)).run();
     }
   }
 
@@ -34,7 +34,7 @@ class FileSystemContractIT {
   void cluster() throws Exception {
     try (var cluster = InProcessCluster.start(scratch.resolve("c"), 1, 3, 1)) {
       var directory = cluster.credentials().getParent();
-      new FileSystemContract("cluster", directory + ":", this::onHost).run();
+      new FileSystemContract("cluster", directory + ":", onHost("LUMEO_DIR", directory)).run();
     }
   }
 
@@ -43,22 +43,8 @@ class FileSystemContractIT {
     try (var rig = CephTestCluster.start(scratch.resolve("c"))) {
       var host = new HashMap<>(rig.options());
       host.putAll(Map.of("name", "rig", "kind", "ceph"));
-      var file =
-          Files.write(
-              scratch.resolve("ceph.yaml"),
-              Json.write(
-                  Map.of(
-                      "state",
-                      scratch + "/state",
-                      "audit",
-                      Map.of("file", scratch + "/audit.jsonl"),
-                      "hosts",
-                      List.of(host))));
-      new FileSystemContract(
-              "Ceph",
-              "rig:rbd/",
-              script -> onHost("export LUMEO_CONFIG='%s'\n%s".formatted(file, script)))
-          .run();
+      var file = Files.writeString(scratch.resolve("ceph.yaml"), configuration(scratch, host));
+      new FileSystemContract("Ceph", "rig:rbd/", onHost("LUMEO_CONFIG", file)).run();
     }
   }
 
@@ -71,15 +57,29 @@ class FileSystemContractIT {
           .shell(
               "mount --bind $LVM_SYSTEM_DIR /etc/lvm; lvcreate -q --thinpool thin -L 400M vg; mkdir /run/work")
           .expectSuccess();
+      guest
+          .rig
+          .shell(
+              "echo '%s' >/run/work/lvm.yaml"
+                  .formatted(
+                      configuration(Path.of("/run/work"), Map.of("name", "here", "kind", "lvm"))))
+          .expectSuccess();
       new FileSystemContract(
               "LVM",
-              "local:vg/",
-              script -> guest.rig.shell("cd /run/work; export LUMEO_STATE=/run/state\n" + script))
+              "here:vg/thin/",
+              script ->
+                  guest.rig.shell("cd /run/work; export LUMEO_CONFIG=$PWD/lvm.yaml\n" + script))
           .run();
     }
   }
 
-  private ExternalTool.Result onHost(String script) {
-    return ExternalTool.named("env").run("-C", scratch, "sh", "-ec", script);
+  private Function<String, ExternalTool.Result> onHost(String variable, Path value) {
+    return script ->
+        ExternalTool.named("env").run("-C", scratch, variable + "=" + value, "sh", "-ec", script);
+  }
+
+  private static String configuration(Path directory, Map<String, String> host) {
+    return "state: %1$s/state\naudit: {file: %1$s/audit.jsonl}\nhosts: [%2$s]\n"
+        .formatted(directory, Json.writeString(host));
   }
 }

@@ -55,12 +55,12 @@ final class VolumeUmountCommand implements Callable<Integer> {
     if (change.dryRun) {
       return printer.dryRun(
           isDevice
-              ? "detach '%s' from %s".formatted(name, mount.device())
+              ? "detach '%s'".formatted(name)
               : "unmount '%s' from %s".formatted(name, mount.mountPoint()));
     }
     var done =
         isDevice
-            ? "'%s' is no longer attached as %s".formatted(name, mount.device())
+            ? "'%s' is detached".formatted(name)
             : "'%s' is no longer mounted at %s".formatted(name, mount.mountPoint());
     printer.done(
         mount.persistent()

@@ -54,7 +54,11 @@ final class NbdClientExports implements NbdExportProvider {
     }
     var pinned = PINNED.matcher(name);
     if (!pinned.matches()) {
-      return openCurrent(name);
+      var export = openCurrent(name);
+      if (name.startsWith(NbdExportPrefix.RECONNECT)) {
+        export.expectUncheckedReconnection();
+      }
+      return export;
     }
     long generation = Long.parseLong(pinned.group(1));
     var export = openCurrent(pinned.group(2));

@@ -159,7 +159,7 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
     }
     var change = snapshotChange(volume);
     var system = volume.host().system();
-    workspace.changes().change(system, context.author(), change);
+    workspace.changes().change(system, context.author(), change).warnings().forEach(context::warn);
     var names =
         new VolumeNameResolver(system.inventory(), volume.names().system(), volume.system());
     var taken = names.snapshot(change.volume() + "@" + change.name());

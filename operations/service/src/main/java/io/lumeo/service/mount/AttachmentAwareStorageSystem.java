@@ -187,7 +187,7 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
   }
 
   private AttachedVolumeGuard guard() {
-    return new AttachedVolumeGuard(system, this::proxied);
+    return new AttachedVolumeGuard(system, this::proxied, poolDirectory);
   }
 
   private SnapshotFreezer freezer() {

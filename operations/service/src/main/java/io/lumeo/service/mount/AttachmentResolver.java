@@ -5,6 +5,7 @@ import io.lumeo.nbd.NbdContentId;
 import io.lumeo.nbd.NbdExportPrefix;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.client.ReconnectingClientMarker;
 import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.local.PoolDirectoryLocator;
@@ -48,7 +49,10 @@ record AttachmentResolver(LocalServiceContext context) {
     var system = directory.map(AttachmentResolver::absoluteSystem).orElse(address.system());
     var found = find(directory.map(StorageAddress::systemOf).orElse(system), address);
     var volume = IncompleteCopyValidator.check(found.volume());
-    var state = gateway.isPresent() ? gateway.get().inspect(volume.uuid()) : state(volume);
+    var state =
+        gateway.isPresent()
+            ? gateway.get().inspect(volume.uuid())
+            : state(withUsage(system, volume));
     boolean isReadOnly = readOnly || state.readOnly();
     VolumeSource source;
     if (gateway.isPresent()) {
@@ -108,6 +112,15 @@ record AttachmentResolver(LocalServiceContext context) {
         state.written());
   }
 
+  /// Ceph reports the usage of an image only in a full inventory.
+  private Volume withUsage(String system, Volume volume)
+      throws StorageSystemException, IOException {
+    return volume.data() != null || volume.kind() != Volume.Kind.THIN
+        ? volume
+        : context.read(
+            system, (storage, _) -> storage.inventory().volume(volume.uuid()).orElse(volume));
+  }
+
   private static String absoluteSystem(Path directory) {
     return directory.toAbsolutePath().normalize().toString();
   }
@@ -116,7 +129,20 @@ record AttachmentResolver(LocalServiceContext context) {
   ///
   /// @param name what was searched, for messages
   /// @param uuid of the volume, if its system had to be asked
-  record Match(String name, Optional<String> uuid, Optional<AttachmentStatus> status) {}
+  /// @param directory of that system, if it has one
+  record Match(
+      String name,
+      Optional<String> uuid,
+      Optional<Path> directory,
+      Optional<AttachmentStatus> status) {
+    Match(String name, Optional<AttachmentStatus> status) {
+      this(name, Optional.empty(), Optional.empty(), status);
+    }
+
+    Optional<ReconnectingClientMarker> marker() {
+      return directory.flatMap(pool -> uuid.map(id -> new ReconnectingClientMarker(pool, id)));
+    }
+  }
 
   /// Finds an attachment by its mount point, its device, or the address of its volume. The storage
   /// system is asked last, because unmounting must work after its server has died.
@@ -126,7 +152,6 @@ record AttachmentResolver(LocalServiceContext context) {
     var byPath =
         new Match(
             text,
-            Optional.empty(),
             all.stream()
                 .filter(it -> it.device().equals(path) || it.mountPoints().contains(path))
                 .findFirst());
@@ -145,7 +170,7 @@ record AttachmentResolver(LocalServiceContext context) {
     var named = byName(candidates, address.path()).or(byPath::status);
     var gateway = directory.flatMap(GatewayDirectory::at);
     if (named.isPresent() || (gateway.isPresent() && !gateway.get().hasCredentials())) {
-      return new Match(address.path(), Optional.empty(), named);
+      return new Match(address.path(), named);
     }
     var found = find(directory.map(StorageAddress::systemOf).orElse(address.system()), address);
     var uuid = found.volume().uuid();
@@ -154,6 +179,7 @@ record AttachmentResolver(LocalServiceContext context) {
     return new Match(
         Attachment.displayName(found.volume().storedName(), found.snapshot()),
         Optional.of(uuid),
+        directory,
         scope.stream().filter(it -> it.attachment().id().equals(uuid)).findFirst());
   }
 

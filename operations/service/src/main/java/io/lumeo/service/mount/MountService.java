@@ -179,7 +179,8 @@ public record MountService(LocalServiceContext context) {
   /// Unmounts a volume everywhere and detaches it, whichever command or plug-in has attached it.
   ///
   /// @param what an address, a mount point or a device
-  /// @param force whether to discard cached writes if the volume's server is not running
+  /// @param force whether to discard cached writes if the volume's server is not running, or to
+  ///   forget a client that has not reconnected
   /// @param persistent whether to remove its line from fstab, even if it is not mounted
   /// @throws StorageSystemException if the address cannot be resolved
   /// @throws IOException if the caller is not root, or the volume is busy or not attached
@@ -189,6 +190,13 @@ public record MountService(LocalServiceContext context) {
     var status = match.status().orElse(null);
     var entry = persistent ? fstabEntry(what, match).orElse(null) : null;
     if (status == null && entry == null) {
+      var marker = match.marker().orElse(null);
+      if (force && marker != null && marker.exists()) {
+        if (!context.dryRun()) {
+          marker.remove();
+        }
+        return new MountView(match.name(), null, null, false, null, false);
+      }
       throw new StorageException.NotFound(
           "'%s' is not mounted or attached by Lumeo".formatted(HumanFormat.sanitize(match.name())));
     }
@@ -326,9 +334,11 @@ public record MountService(LocalServiceContext context) {
     }
     if (target.written()) {
       throw new StorageException.AlreadyExists(
-          ("'%s' contains unrecognized data and will not be formatted; create a new volume,"
-                  + " or trim this one if the data is not needed")
-              .formatted(name));
+          "'%s' contains unrecognized data and will not be formatted".formatted(name),
+          RemedyAction.ATTACH_VOLUME
+              .of(name)
+              .withInstruction(
+                  "if the data is not needed, get a device with '{command}' and run mkfs on it"));
     }
     FILE_SYSTEMS.format(device, wanted);
     return wanted.typeName();

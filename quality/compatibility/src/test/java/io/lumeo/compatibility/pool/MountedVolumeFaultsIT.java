@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.compatibility.LumeoUpProcess;
 import io.lumeo.compatibility.containers.PluginProcess;
+import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.rig.Launcher;
 import java.io.IOException;
+import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
@@ -154,6 +156,22 @@ class MountedVolumeFaultsIT {
         lumeo volume mount v mnt
         grep -x old mnt/f
         """);
+  }
+
+  @Test
+  void idleGuestIsProtectedUntilItLeavesOrIsForgotten() throws IOException {
+    var socket = UnixDomainSocketAddress.of(scratch.resolve("pool/nbd.sock"));
+    try (var _ = NbdClient.connect(socket, "reconnect/vol0")) {
+      assertThat(sh("lumeo snapshot create vol0 s")).contains("only crash-consistent");
+    }
+    sh("lumeo snapshot rollback vol0@s -y --no-safety");
+    try (var _ = NbdClient.connect(socket, "reconnect/vol0")) {
+      server.stop();
+    }
+    server = server.restart();
+
+    assertThat(sh("refused 7 lumeo snapshot rollback vol0@s -y")).contains("has not reconnected");
+    sh("lumeo volume detach vol0 --force; lumeo snapshot rollback vol0@s -y");
   }
 
   @Test

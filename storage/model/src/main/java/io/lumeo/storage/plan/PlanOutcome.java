@@ -51,8 +51,11 @@ public record PlanOutcome(
   }
 
   /// The effects that are [warnings][#withWarning].
-  public List<String> warningLines() {
-    return effects.stream().filter(effect -> effect.startsWith(WARNING)).toList();
+  public List<String> warnings() {
+    return effects.stream()
+        .filter(effect -> effect.startsWith(WARNING))
+        .map(effect -> effect.substring(WARNING.length()))
+        .toList();
   }
 
   public enum Result {
