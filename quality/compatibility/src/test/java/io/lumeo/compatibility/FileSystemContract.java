@@ -63,16 +63,17 @@ public record FileSystemContract(
           Map.entry(
               "grow while mounted",
               """
-              lumeo volume resize "$v" 640M
-              [ "$(size mnt)" -gt 550 ]
+              lumeo volume resize "$v" 960M
+              [ "$(size mnt)" -gt 850 ]
               """),
           Map.entry(
               "grow automatically",
               """
-              lumeo grow set "$v" --step 320M --maximum 960M
+              lumeo grow set "$v" --step 320M --maximum 640M
               fallocate -l "$(($(df --output=avail -BM mnt | tr -dc 0-9) - 8))M" mnt/filler
               lumeo grow run
-              [ "$(size mnt)" -gt 850 ]
+              grown() { [ "$(size mnt)" -gt 550 ]; }
+              await grown # the agent of a server may have been first
               rm mnt/filler
               """),
           Map.entry(
@@ -115,6 +116,18 @@ public record FileSystemContract(
               grep -x last mnt/note
               umount mnt
               lumeo volume detach "${p}w"
+
+              lumeo volume create "${p}raw" 16M
+              device=$(lumeo volume attach "${p}raw")
+              yes | head -c 1M >expected
+              dd if=expected of="$device" bs=1M conv=fsync
+              lumeo snapshot create "${p}raw" shared
+              # A device may refuse to zero by punching, but must not keep the data.
+              fallocate -p -o 4096 -l 8192 "$device" || fallocate -z -o 4096 -l 8192 "$device"
+              fallocate -p -o 4096 -l 8192 expected
+              dd if="$device" of=actual bs=1M count=1 iflag=direct
+              lumeo volume detach "${p}raw"
+              cmp expected actual
               """),
           Map.entry(
               "shrink a volume that is not mounted",
