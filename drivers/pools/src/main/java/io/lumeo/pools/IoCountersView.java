@@ -5,7 +5,6 @@ import io.lumeo.storage.VolumeIoCounters;
 /// The read and write counters of an export since the server started. Two samples give a rate.
 ///
 /// @param readMillis the total duration of all reads; likewise for writes and flushes
-
 public record IoCountersView(
     long readBytes,
     long writtenBytes,

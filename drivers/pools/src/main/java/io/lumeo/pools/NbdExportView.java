@@ -1,6 +1,8 @@
 package io.lumeo.pools;
 
+import io.lumeo.storage.Inventory;
 import io.lumeo.storage.VolumeIoCounters;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -33,10 +35,20 @@ public record NbdExportView(
     return connectionCount > 0 || !io.equals(IoCountersView.NONE);
   }
 
-  /// The counters of the exports that have been used, by name.
-  public static Map<String, VolumeIoCounters> ioCounters(List<NbdExportView> exports) {
-    return exports.stream()
-        .filter(NbdExportView::hasBeenUsed)
-        .collect(Collectors.toMap(NbdExportView::name, export -> export.io().toModel()));
+  /// The counters of the exports that have been used, by volume UUID.
+  public static Map<String, VolumeIoCounters> ioCounters(
+      Inventory seen, List<NbdExportView> exports) {
+    var byName =
+        exports.stream()
+            .filter(NbdExportView::hasBeenUsed)
+            .collect(Collectors.toMap(NbdExportView::name, NbdExportView::io));
+    var counters = new HashMap<String, VolumeIoCounters>();
+    for (var volume : seen.volumes()) {
+      var io = byName.get(volume.storedName());
+      if (io != null) {
+        counters.put(volume.uuid(), io.toModel());
+      }
+    }
+    return counters;
   }
 }

@@ -152,8 +152,8 @@ public final class PoolStorageSystem implements StorageSystem {
   }
 
   @Override
-  public Map<String, VolumeIoCounters> ioCounters() throws StorageSystemException {
-    return withPool(pool -> NbdExportView.ioCounters(pool.exports()));
+  public Map<String, VolumeIoCounters> ioCounters(Inventory seen) throws StorageSystemException {
+    return withPool(pool -> NbdExportView.ioCounters(seen, pool.exports()));
   }
 
   @Override

@@ -7,7 +7,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param step when and by how much the data grows
 /// @param maximumBytes the size limit of the data file, or [#UNLIMITED]
-
 public record AutoExtendConfig(Step step, long maximumBytes) {
   /// The maximum of a pool that only its disk limits.
   public static final long UNLIMITED = Long.MAX_VALUE;

@@ -8,7 +8,6 @@ import io.lumeo.common.text.HumanFormat;
 /// @param disk identifies the disk on its host; files with the same value share their free space
 /// @param allocatedBytes the disk space that the file occupies; less than its size if it is sparse
 /// @param maximumBytes the size up to which the pool extends the file by itself, or 0
-
 public record BackingFile(
     String path,
     String disk,

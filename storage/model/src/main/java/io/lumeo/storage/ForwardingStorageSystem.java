@@ -93,8 +93,8 @@ public abstract class ForwardingStorageSystem implements StorageSystem {
   }
 
   @Override
-  public Map<String, VolumeIoCounters> ioCounters() throws StorageSystemException {
-    return forward(target -> target.ioCounters());
+  public Map<String, VolumeIoCounters> ioCounters(Inventory seen) throws StorageSystemException {
+    return forward(target -> target.ioCounters(seen));
   }
 
   @Override

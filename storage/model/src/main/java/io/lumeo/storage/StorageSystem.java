@@ -95,11 +95,11 @@ public interface StorageSystem {
   /// @throws StorageSystemException if the system cannot be queried
   List<UsageSample> usage() throws StorageSystemException;
 
-  /// The I/O counters of the volumes that have had clients, by stored name. Empty if the system
+  /// The I/O counters of an inventory's volumes that have had clients, by UUID. Empty if the system
   /// does not count I/O itself.
   ///
   /// @throws StorageSystemException if the system cannot be queried
-  default Map<String, VolumeIoCounters> ioCounters() throws StorageSystemException {
+  default Map<String, VolumeIoCounters> ioCounters(Inventory seen) throws StorageSystemException {
     return Map.of();
   }
 

@@ -1,7 +1,7 @@
 package io.lumeo.storage;
 
-/// The cumulative I/O of a volume, as counted by the server that exports it. A flush counts as a
-/// write, as it does in the kernel's statistics.
+/// The cumulative I/O of a volume, as counted by its server or by the device that it is attached
+/// to. A flush counts as a write, as it does in the kernel's statistics.
 ///
 /// @param readMillis summed over all requests, like `writeMillis`
 public record VolumeIoCounters(

@@ -188,13 +188,10 @@ final class HostMonitor {
   private Map<String, DiskCounters> readCounters(PollResult.Success seen)
       throws StorageSystemException {
     var all = new HashMap<>(disks.read(seen.host(), seen.inventory().takenAt()));
-    var served = seen.host().system().ioCounters();
-    for (var volume : seen.inventory().volumes()) {
-      var io = served.get(volume.storedName());
-      if (io != null) {
-        all.put(volume.uuid(), DiskCounters.of(io));
-      }
-    }
+    seen.host()
+        .system()
+        .ioCounters(seen.inventory())
+        .forEach((uuid, io) -> all.put(uuid, DiskCounters.of(io)));
     return all;
   }
 

@@ -124,8 +124,8 @@ record RemotePoolStorageSystem(
   }
 
   @Override
-  public Map<String, VolumeIoCounters> ioCounters() throws StorageSystemException {
-    return NbdExportView.ioCounters(server.exports());
+  public Map<String, VolumeIoCounters> ioCounters(Inventory seen) throws StorageSystemException {
+    return NbdExportView.ioCounters(seen, server.exports());
   }
 
   @Override

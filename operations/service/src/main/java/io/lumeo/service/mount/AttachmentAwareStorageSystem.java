@@ -9,6 +9,7 @@ import io.lumeo.storage.IoExceptionMapper;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.VolumeIoCounters;
 import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.plan.Change;
@@ -85,6 +86,30 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
   @Override
   public boolean isInUse(String volume) throws StorageSystemException {
     return proxied(volume).isPresent() || system.isInUse(volume);
+  }
+
+  /// Adds the kernel's counters for attached volumes whose system counts no I/O. Those of a volume
+  /// that is its own device are read by the agent, on any host.
+  @Override
+  public Map<String, VolumeIoCounters> ioCounters(Inventory seen) throws StorageSystemException {
+    var counters = new HashMap<>(system.ioCounters(seen));
+    var uncounted =
+        seen.volumes().stream()
+            .map(Volume::uuid)
+            .filter(uuid -> !counters.containsKey(uuid))
+            .collect(Collectors.toSet());
+
+    try {
+      for (var status :
+          attached(it -> uncounted.contains(it.id()) && !it.source().isDevice()).values()) {
+        KernelIoCounterReader.SYSTEM
+            .read(status.device())
+            .ifPresent(io -> counters.put(status.attachment().id(), io));
+      }
+    } catch (IOException e) {
+      throw IoExceptionMapper.map("read the I/O counters of attached volumes", e);
+    }
+    return counters;
   }
 
   private Inventory withAttachments(Inventory inventory) throws StorageSystemException {
