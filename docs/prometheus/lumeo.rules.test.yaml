@@ -31,6 +31,7 @@ tests:
       - {series: 'lumeo_thin_pool_data_capacity_bytes{host="db1",vg="vg0",pool="p"}', values: '100x20'}
       - {series: 'lumeo_thin_pool_metadata_used_bytes{host="db1",vg="vg0",pool="p"}', values: '86x20'}
       - {series: 'lumeo_thin_pool_metadata_capacity_bytes{host="db1",vg="vg0",pool="p"}', values: '100x20'}
+      - {series: 'lumeo_thin_pool_disk_used_ratio{host="db1",vg="",pool="p"}', values: '0.92x20'}
       - {series: 'lumeo_filesystem_avail_bytes{host="db1",vg="vg0",lv="l",mountpoint="/srv"}', values: '4x20'}
       - {series: 'lumeo_filesystem_size_bytes{host="db1",vg="vg0",lv="l",mountpoint="/srv"}', values: '100x20'}
     promql_expr_test:
@@ -39,6 +40,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="SnapshotFull",severity="warning"}', value: 1}
           - {labels: '{alertname="PoolDataFull",severity="warning"}', value: 2}
+          - {labels: '{alertname="PoolDiskFull",severity="warning"}', value: 1}
           - {labels: '{alertname="PoolMetadataFull",severity="warning"}', value: 1}
           - {labels: '{alertname="PoolMetadataFull",severity="critical"}', value: 1}
           - {labels: '{alertname="FileSystemFull",severity="warning"}', value: 1}
@@ -69,7 +71,7 @@ tests:
       - {series: 'lumeo_policy_volumes{policy="m"}', values: '0x30'}
       - {series: 'lumeo_growth_rule_objects{rule="g"}', values: '0x30'}
       - {series: 'lumeo_snapshots_left_behind{host="db1",policy="o"}', values: '3x30'}
-      - {series: 'lumeo_thin_pool_metadata_capacity_bytes{host="db1",vg="vg0",pool="p"}', values: '99x30'}
+      - {series: 'lumeo_thin_pool_metadata_size_bytes{host="db1",vg="vg0",pool="p"}', values: '99x30'}
       - {series: 'lumeo_thin_pool_metadata_needed_bytes{host="db1",vg="vg0",pool="p"}', values: '100x30'}
       - {series: 'lumeo_policy_failed{host="db1",policy="n"}', values: '1x30'}
       - {series: 'lumeo_verification_failed{host="db1",policy="n"}', values: '1x30'}
