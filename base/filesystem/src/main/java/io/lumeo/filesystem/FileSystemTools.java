@@ -179,8 +179,8 @@ public record FileSystemTools(ExternalToolRunner tools) {
   ///
   /// @throws IOException if `/proc` cannot be read
   public Optional<String> growthObstacle(String type) throws IOException {
-    if (FileSystemCommands.grow(type, "", "").isEmpty()) {
-      return Optional.of("%s cannot grow while it is mounted".formatted(type));
+    if (!type.matches("ext[34]|xfs")) {
+      return Optional.of("Lumeo grows only ext4 and XFS, not " + type);
     }
     boolean lacksCapability =
         FileSystemCommands.isExt(type)
@@ -196,13 +196,14 @@ public record FileSystemTools(ExternalToolRunner tools) {
 
   /// Grows a mounted file system to the size of its device.
   ///
+  /// @param scratch any directory that only root can change
   /// @throws IOException if it cannot grow
-  public void grow(Path device, MountEntry mount) throws IOException {
-    var command = FileSystemCommands.grow(mount.type(), device.toString(), mount.target());
+  public void grow(Path device, MountEntry mount, Path scratch) throws IOException {
+    var command = FileSystemCommands.grow(mount.type(), device.toString(), scratch.toString());
     if (command.isEmpty()) {
       throw new StorageException.Unsupported(growthObstacle(mount.type()).orElseThrow());
     }
-    run(mount.type(), command);
+    runIn(mount, scratch, command);
   }
 
   /// Grows an unmounted ext file system to the size of its device, after a full check.
@@ -229,11 +230,12 @@ public record FileSystemTools(ExternalToolRunner tools) {
 
   /// Discards the free space of a mounted file system, and flushes the discards.
   ///
+  /// @param scratch any directory that only root can change
   /// @throws IOException if the device does not support discards, or fails
-  public void trim(Path device, MountEntry mount) throws IOException {
+  public void trim(Path device, MountEntry mount, Path scratch) throws IOException {
     // The blocks of a deleted file are free only after the next commit.
     tools.runChecked("coreutils", List.of("sync", "-f", mount.target()));
-    tools.runChecked("util-linux", FileSystemCommands.trim(mount.target()));
+    runIn(mount, scratch, FileSystemCommands.trim(scratch.toString()));
     tools.runChecked("coreutils", List.of("sync", device.toString()));
   }
 
@@ -270,6 +272,14 @@ public record FileSystemTools(ExternalToolRunner tools) {
     } catch (IOException _) {
       // The options of an XFS do not show this.
       return Optional.of("its file system has shut down after an error; see the kernel log");
+    }
+  }
+
+  private void runIn(MountEntry mount, Path scratch, List<String> command) throws IOException {
+    var result = tools.run("util-linux", MountSandbox.atTrustedPath(mount, scratch, command));
+    if (result.exitCode() != 0) {
+      throw new IOException(
+          "%s failed on %s: %s".formatted(command.getFirst(), mount.target(), result.reason()));
     }
   }
 

@@ -17,20 +17,21 @@ import java.util.concurrent.TimeUnit;
 /// that process is killed too, it leaves a mark in the lock file, and [#thawIfAbandoned] or the
 /// next freeze thaws.
 public final class FrozenFileSystem {
-  /// Enters the mount point `$1`, and checks that it is on the device `$2`: after an unmount, the
-  /// path is on the parent file system, often the root. Then takes the lock file `$3` within `$4`
-  /// seconds. The working directory prevents an unmount, which would leave no way to thaw.
+  /// Enters the mount, and takes the lock file `$3` within `$4` seconds. The working directory
+  /// prevents an unmount, which would leave no way to thaw. The mark stays unless the file system
+  /// is known to be thawed.
   private static final String PROLOGUE =
-      """
-      trap '' HUP INT TERM PIPE
-      cd "$1" || exit
-      d=$(stat -c %d .) || exit
-      [ "$((d >> 8 & 4095)):$((d & 255 | d >> 12 & 1048320))" = "$2" ] ||
-        { echo "$1 is not a mount of its device"; exit 1; }
-      exec 9>>"$3"
-      flock -w "$4" 9 || { echo "another snapshot keeps it frozen"; exit 1; }
-      [ ! -s "$3" ] || { fsfreeze -u . 2>/dev/null; : >"$3"; }
-      """;
+      MountSandbox.ENTER_SCRIPT
+          + """
+          trap '' HUP INT TERM PIPE
+          thaw() {
+            said=$(LC_ALL=C fsfreeze -u . 2>&1)
+            case $?:$said in 0:*) : >"$1" ;; *argument) : >"$1"; false ;; *) false ;; esac
+          }
+          exec 9>>"$3"
+          flock -w "$4" 9 || { echo "another snapshot keeps it frozen"; exit 1; }
+          [ ! -s "$3" ] || thaw "$3" || [ ! -s "$3" ] || { echo "$said"; exit 1; }
+          """;
 
   /// Flushing first keeps the freeze short, and avoids it if the caller has given up meanwhile. A
   /// file system that someone else has frozen, such as a hook, is left frozen.
@@ -45,8 +46,7 @@ public final class FrozenFileSystem {
           echo frozen
           timeout -s KILL "$4" cat >/dev/null 9>&-
           held=$?
-          fsfreeze -u . || held=1
-          : >"$3"
+          thaw "$3" || held=1
           exit $held
           """;
 
@@ -143,8 +143,11 @@ public final class FrozenFileSystem {
             .thenApply(Process::exitValue)
             .completeOnTimeout(-1, timeout.toSeconds(), TimeUnit.SECONDS)
             .join();
+    if (status < 0) {
+      throw new IOException("its storage does not respond, and it is thawed as soon as that does");
+    }
     if (status != 0) {
-      throw new IOException("it was thawed before the snapshot was complete");
+      throw new IOException("it was thawed before the snapshot was complete, or has failed");
     }
   }
 }

@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param source the device path given to `mount`
 /// @param device the kernel's `major:minor`
-/// @param options those of the mount, followed by those of its file system
+/// @param options those of the mount, followed by those of its file system and, from `mountinfo`,
+///   its propagation
 /// @param usedBytes the used space; null if it was not measured
 /// @param availableBytes the space available to unprivileged users; null if it was not measured
 public record MountEntry(
@@ -27,6 +28,11 @@ public record MountEntry(
   /// Whether the mount or its file system is read-only.
   public boolean readOnly() {
     return options.contains("ro");
+  }
+
+  /// Whether it is shared or a slave, as every copy made by mount propagation is.
+  public boolean propagates() {
+    return options.stream().anyMatch(option -> option.matches("(shared|master):\\d+"));
   }
 
   /// The reason why the kernel has stopped writing to the file system, if the options show one.

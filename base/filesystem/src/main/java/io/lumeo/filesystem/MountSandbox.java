@@ -41,7 +41,29 @@ public final class MountSandbox {
       """
           .formatted(NO_LOOP_DEVICE);
 
+  /// Enters the mount point `$1`, and checks that it is on the device `$2`. After an unmount the
+  /// path is on the parent file system, often the root, and the owner of a parent directory can
+  /// redirect it.
+  static final String ENTER_SCRIPT =
+      """
+      cd "$1" || exit
+      d=$(stat -c %d .) || exit
+      [ "$((d >> 8 & 4095)):$((d & 255 | d >> 12 & 1048320))" = "$2" ] ||
+        { echo "$1 is not a mount of its device"; exit 1; }
+      """;
+
   private MountSandbox() {}
+
+  /// The arguments that run `program` in a new mount namespace, in which an existing mount is also
+  /// at a directory that no other user can redirect.
+  static List<String> atTrustedPath(MountEntry mount, Path directory, List<String> program) {
+    var script = ENTER_SCRIPT + "mount --bind --no-canonicalize . \"$3\" && shift 3 && exec \"$@\"";
+    var all = new ArrayList<>(List.of("unshare", "--mount", "--propagation", "slave"));
+    all.addAll(
+        List.of("sh", "-c", script, "sh", mount.target(), mount.device(), directory.toString()));
+    all.addAll(program);
+    return all;
+  }
 
   /// The arguments that run `program` in a new mount namespace, with the root of a file system as
   /// its working directory. Unmounts on the host propagate into the namespace.

@@ -64,8 +64,11 @@ public final class MountTable {
     this.mounts = mounts;
     this.shadowed = shadowed(mounts);
     this.byDevice = mounts.stream().collect(Collectors.groupingBy(MountEntry::device));
+    // Any user can give a FUSE or tmpfs mount the path of a device as its source.
     this.bySource =
-        mounts.stream().collect(Collectors.groupingBy(mount -> withoutRoot(mount.source())));
+        mounts.stream()
+            .filter(mount -> !mount.device().startsWith("0:") || mount.type().equals("btrfs"))
+            .collect(Collectors.groupingBy(mount -> withoutRoot(mount.source())));
   }
 
   /// Reads the mounts of this process, without accessing any of them.
@@ -111,7 +114,9 @@ public final class MountTable {
       var fields = List.of(line.split(" "));
       int separator = fields.indexOf("-");
       if (separator > 5 && fields.size() > separator + 3) {
-        var options = List.of((fields.get(5) + "," + fields.get(separator + 3)).split(","));
+        var options =
+            new ArrayList<>(List.of((fields.get(5) + "," + fields.get(separator + 3)).split(",")));
+        options.addAll(fields.subList(6, separator));
         entries.add(
             new MountEntry(
                 unescape(fields.get(4)),

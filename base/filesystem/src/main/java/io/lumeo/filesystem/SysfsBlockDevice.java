@@ -2,14 +2,24 @@ package io.lumeo.filesystem;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.DeviceNumber;
+import io.lumeo.common.RetryWindow;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 
 /// A block device of this host as sysfs describes it. Needs no privileges and no device node.
 ///
 /// @param directory such as `/sys/class/block/loop0`
 public record SysfsBlockDevice(Path directory) {
+
+  private static final int READS = 0;
+  private static final int WRITES = 4;
+  private static final int IN_FLIGHT = 8;
+  private static final int DISCARDS = 11;
 
   /// Finds a device by its node, or by the kernel's name if `/dev` lacks the node.
   ///
@@ -33,6 +43,36 @@ public record SysfsBlockDevice(Path directory) {
   /// @throws IOException if it does not exist
   public long sizeBytes() throws IOException {
     return Long.parseLong(attribute("size")) * BlockDevice.SECTOR_BYTES;
+  }
+
+  /// A number that no other disk gets until the next boot; empty before Linux 5.15.
+  ///
+  /// @throws IOException if it cannot be read
+  public Optional<Long> sequence() throws IOException {
+    return Files.exists(directory.resolve("diskseq"))
+        ? Optional.of(Long.valueOf(attribute("diskseq")))
+        : Optional.empty();
+  }
+
+  /// Blocks until the device has had requests in flight for this long without completing any. The
+  /// fields are those of the kernel's `Documentation/block/stat.rst`.
+  ///
+  /// @throws IOException if it is removed or the thread is interrupted
+  public void awaitStall(Duration duration) throws IOException {
+    var interval = duration.dividedBy(100);
+    var window = new RetryWindow(duration, interval);
+    var before = List.<String>of();
+    do {
+      var stat = attribute("stat").split(" +", -1);
+      var completed = List.of(stat[READS], stat[WRITES], stat[DISCARDS]);
+      if (stat[IN_FLIGHT].equals("0") || !completed.equals(before)) {
+        window = new RetryWindow(duration, interval);
+      }
+      before = completed;
+    } while (window.awaitNextAttempt());
+    if (Thread.currentThread().isInterrupted()) {
+      throw new InterruptedIOException("interrupted");
+    }
   }
 
   /// Whether it is `base`, or reaches it through partitions, device mapper, MD or loop devices.

@@ -72,13 +72,13 @@ class FileSystemToolsIT {
     assertThat(tools.unusedDeviceBytes(device)).isEqualTo(300L << 20);
 
     assertThat(tools.growthObstacle("xfs")).isEmpty();
-    tools.grow(device, mount);
+    tools.grow(device, mount, Files.createTempDirectory(scratch, "private"));
     assertThat(tools.space(mount.target()).orElseThrow().sizeBytes()).isGreaterThan(500L << 20);
 
     long before =
         Long.parseLong(
             sh("head -c 32M /dev/urandom >mnt/f; sync -f mnt; rm mnt/f; stat -c %b image"));
-    tools.trim(device, mount);
+    tools.trim(device, mount, Files.createTempDirectory(scratch, "private"));
     assertThat(before - Long.parseLong(sh("stat -c %b image"))).isGreaterThan(60_000);
 
     assertThat(tools.failure(mount)).isEmpty();
@@ -210,5 +210,22 @@ class FileSystemToolsIT {
     assertThatThrownBy(() -> FrozenFileSystem.freeze(mountPoint, "43:0", lock, HANG))
         .hasMessageContaining("not a mount of its device");
     assertThat(isFrozen()).isFalse();
+  }
+
+  @Test
+  void deviceOnAFrozenFileSystemIsSeenToStall() throws IOException {
+    mount(FileSystemType.EXT4);
+    var upper = Path.of(sh("truncate -s 1M mnt/f; losetup --find --show mnt/f; fsfreeze -f mnt"));
+    var writer =
+        new ProcessBuilder("dd", "if=/dev/zero", "of=" + upper, "count=1", "oflag=direct").start();
+    try {
+      SysfsBlockDevice.of(upper).awaitStall(Duration.ofSeconds(1));
+
+      assertThat(sh("cat /sys/block/%s/inflight".formatted(upper.getFileName()))).endsWith(" 1");
+    } finally {
+      sh("fsfreeze -u mnt");
+      writer.onExit().join();
+      sh("losetup --detach " + upper);
+    }
   }
 }

@@ -94,4 +94,18 @@ class MountTableTest {
         .containsExactly("/longer", "/a");
     assertThat(table.of("254:2", List.of())).extracting(MountEntry::target).containsExactly("/a");
   }
+
+  @Test
+  void aUserCannotImitateTheMountOfADevice() {
+    var table =
+        MountTable.parseMountInfo(
+            """
+            1 1 43:0 / /srv/db rw shared:1 - ext4 /dev/nbd0 rw
+            2 1 0:50 / /a rw - fuse /dev/nbd0 rw
+            """);
+
+    assertThat(table.of("43:0", List.of("/dev/nbd0")))
+        .singleElement()
+        .matches(MountEntry::propagates);
+  }
 }

@@ -6,6 +6,7 @@ import io.lumeo.filesystem.MountTable;
 import io.lumeo.filesystem.SysfsBlockDevice;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 
 /// Restricts the helper to freezing file systems that are stacked on the logical volume of which
 /// the same command takes a snapshot.
@@ -25,9 +26,11 @@ final class FreezeValidator {
   }
 
   private static boolean isOn(String mountPoint, Path volume) throws IOException {
+    var table = MountTable.read();
     var source =
-        MountTable.read()
+        table
             .at(mountPoint)
+            .filter(mount -> table.of("none", List.of(mount.source())).contains(mount))
             .map(mount -> Path.of(mount.source()))
             .filter(path -> path.startsWith("/dev"));
     return source.isPresent()

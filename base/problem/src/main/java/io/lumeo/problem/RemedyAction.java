@@ -41,6 +41,7 @@ public enum RemedyAction {
   REMOUNT_VOLUME("name", "path"),
   ATTACH_VOLUME("name"),
   DETACH_VOLUME("device"),
+  INSTALL_SERVICE("directory"),
   REMOVE_PERSISTENT_MOUNT("path"),
   RESIZE_VOLUME("name", "size"),
   TRIM_VOLUME("name"),

@@ -177,27 +177,9 @@ public final class DockerVolumePlugin implements HttpServer.Handler {
         Stream.of(FileSystemType.values())
             .filter(it -> volume.tags().contains(FILE_SYSTEM_TAG + it))
             .findFirst();
-    try {
-      attachments.mount(volume, mountPoint, type.orElse(null), List.of("nosuid", "nodev"));
-    } catch (StorageSystemException | IOException e) {
-      if (ids.size() == 1) {
-        releaseAfter(e, volume);
-      }
-      throw e;
-    }
+    attachments.mount(volume, mountPoint, type.orElse(null), List.of("nosuid", "nodev"));
     save(volume.name(), new MountUsers(volume.uuid(), ids));
     return Map.of("Mountpoint", mountPoint.toString());
-  }
-
-  /// A file system that could not be grown is mounted, but no `Unmount` follows a failed `Mount`.
-  private void releaseAfter(Exception failure, Volume volume) {
-    try {
-      if (!activeMountPoint(volume).isEmpty()) {
-        release(volume.name(), volume.uuid());
-      }
-    } catch (IOException e) {
-      failure.addSuppressed(e);
-    }
   }
 
   private Map<String, ?> unmount(String name, String id) throws IOException {

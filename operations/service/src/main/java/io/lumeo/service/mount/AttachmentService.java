@@ -158,7 +158,7 @@ public record AttachmentService(LocalServiceContext context, @Nullable Path gate
         withDiscards(options),
         device -> prepare(volume, device, type),
         context::warn);
-    grow(volume);
+    VolumeMounter.tryToGrow(() -> grow(volume), context::warn);
   }
 
   /// Makes a mounted directory or the attached device of a volume appear at `target`.

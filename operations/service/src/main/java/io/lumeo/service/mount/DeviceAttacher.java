@@ -443,8 +443,7 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
   private Optional<Path> deviceOf(Attachment attachment, Map<String, Path> devices)
       throws IOException {
     if (attachment.isDirect()) {
-      var node = Path.of(attachment.source().address());
-      return Files.exists(node) ? Optional.of(node.toRealPath()) : Optional.empty();
+      return attachment.source().device();
     }
     var directory = directory(attachment.id());
     return Stream.of(directory, proxy(directory).file())
@@ -485,7 +484,7 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
   }
 
   /// The name is hashed, because it may come from a client and a socket's path is limited.
-  private Path directory(String name) {
+  Path directory(String name) {
     return root.resolve(UUID.nameUUIDFromBytes(name.getBytes(UTF_8)).toString());
   }
 

@@ -111,6 +111,11 @@ record LocalAttachmentController(DeviceAttacher devices) implements AttachmentCo
       throw new StorageException.Denied(
           "its files were flushed, but freezing requires root or the service lumeo-helper");
     }
+    if (MountTable.read().of(device).stream().anyMatch(mount -> mount.type().equals("btrfs"))) {
+      flush("-f", mountPoint.get().toString()); // its directories do not show their device
+      throw new StorageException.Unsupported(
+          "its files were flushed, but Lumeo does not freeze Btrfs");
+    }
     return FrozenFileSystem.freeze(
             mountPoint.get(),
             SysfsBlockDevice.of(device).number(),
@@ -138,21 +143,13 @@ record LocalAttachmentController(DeviceAttacher devices) implements AttachmentCo
     }
   }
 
-  /// Resumes the attachments whose proxy or freezing process has died.
-  void recover() throws IOException {
-    for (var attachment : devices.list(_ -> true).keySet()) {
-      devices.recover(attachment);
-    }
-    thawAbandoned();
-  }
-
   @Override
   public void grow(String id, long sizeBytes, boolean fileSystem) throws IOException {
     var device = device(id);
     devices.grow(id, sizeBytes);
     var mount = writableMount(device);
     if (fileSystem && mount.isPresent()) {
-      devices.fileSystems().grow(device, mount.get());
+      devices.fileSystems().grow(device, mount.get(), devices.directory(id));
     }
   }
 
@@ -166,7 +163,8 @@ record LocalAttachmentController(DeviceAttacher devices) implements AttachmentCo
             writableMount(device)
                 .orElseThrow(() ->
                     new StorageException.Unsupported(
-                        "%s has no reachable writable mount; mount it first".formatted(device))));
+                        "%s has no reachable writable mount; mount it first".formatted(device))),
+            devices.directory(id));
   }
 
   private Path device(String id) throws IOException {

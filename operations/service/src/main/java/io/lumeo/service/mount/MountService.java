@@ -246,6 +246,7 @@ public record MountService(LocalServiceContext context) {
     if (target.directory().isEmpty() && Files.exists(configuration)) {
       all.add("config=" + configuration.toAbsolutePath());
     }
+    PersistentMounts.prepareBoot(target.attachment(), context::warn);
     PersistentMounts.SYSTEM.add(target.address(), target.attachment(), mountPoint, all);
   }
 

@@ -8,15 +8,19 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /// The volumes that are mounted at boot: the lines of type `lumeo` in fstab.
 record PersistentMounts(FstabFile fstab) {
   static final PersistentMounts SYSTEM =
       new PersistentMounts(new FstabFile(Path.of("/etc/fstab"), "lumeo"));
+
+  private static final Path MOUNT_HELPER = Path.of("/sbin/mount.lumeo");
 
   /// Only for [#warningFor]. The volume is mounted by name, so that a restored one takes its place.
   private static final String UUID_OPTION = "x-lumeo.uuid=";
@@ -38,6 +42,41 @@ record PersistentMounts(FstabFile fstab) {
     StorageUnits.serving(attachment).forEach(unit -> all.add("x-systemd.after=" + unit));
     fstab.put(address.toString(), mountPoint.toString(), List.copyOf(all));
     reloadSystemd();
+  }
+
+  /// Makes sure that `mount` finds its helper, which only a package installs, and warns if nothing
+  /// starts the volume's server at boot.
+  static void prepareBoot(Attachment attachment, Consumer<String> warnings) throws IOException {
+    var launcher = System.getProperty("lumeo.command");
+    if (launcher != null && Files.notExists(MOUNT_HELPER)) {
+      var program = Path.of(launcher).toRealPath().resolveSibling(MOUNT_HELPER.getFileName());
+      Files.deleteIfExists(MOUNT_HELPER); // a link to an installation that is gone
+      Files.createSymbolicLink(MOUNT_HELPER, program);
+      warnings.accept(
+          "linked %s to %s, which root now runs at boot".formatted(MOUNT_HELPER, program));
+    }
+    var units = StorageUnits.serving(attachment);
+    if (!units.isEmpty() && !isAnyEnabled(units)) {
+      warnings.accept(
+          "the mount fails at boot unless the server of %s starts too; for a pool, run '%s'"
+              .formatted(
+                  attachment.directory(),
+                  RemedyAction.INSTALL_SERVICE
+                      .of(String.valueOf(attachment.directory()))
+                      .command()));
+    }
+  }
+
+  private static boolean isAnyEnabled(List<String> units) throws IOException {
+    for (var unit : ExternalToolRunner.hasSystemd() ? units : List.<String>of()) {
+      if (new ExternalToolRunner()
+              .run("systemd", List.of("systemctl", "is-enabled", unit))
+              .exitCode()
+          == 0) {
+        return true;
+      }
+    }
+    return false;
   }
 
   void remove(String mountPoint) throws IOException {

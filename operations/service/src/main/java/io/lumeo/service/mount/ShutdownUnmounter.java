@@ -5,7 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.filesystem.ExternalToolRunner;
+import io.lumeo.filesystem.SysfsBlockDevice;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
@@ -39,6 +41,10 @@ public final class ShutdownUnmounter {
   private static final Duration USERS_TIMEOUT = Duration.ofMinutes(15);
 
   private static final Duration STOP_TIMEOUT = USERS_TIMEOUT.plusMinutes(10);
+
+  /// Longer than a cluster takes to fail over, and than a full pool queues writes by default.
+  private static final Duration STALL_TIMEOUT = Duration.ofMinutes(2);
+
   private static final Duration POLL = Duration.ofMillis(200);
 
   private ShutdownUnmounter() {}
@@ -55,6 +61,9 @@ public final class ShutdownUnmounter {
             " ", StorageUnits.neededBy(attachment).stream().map(StorageUnits::quoted).toList());
     var program = Path.of(launcher).toAbsolutePath().normalize();
     var unit = UNIT_PREFIX + UUID.nameUUIDFromBytes((after + program).getBytes(UTF_8));
+    if (Files.exists(Path.of("/run/systemd/transient", unit + ".service"))) {
+      return;
+    }
     var created =
         TOOLS.run(
             SYSTEMD,
@@ -95,6 +104,10 @@ public final class ShutdownUnmounter {
         .equals("stopping")) {
       return false;
     }
+    DEVICES
+        .list(it -> !it.isDirect())
+        .forEach((attachment, device) ->
+            Thread.ofPlatform().daemon().start(() -> abortIfStalled(attachment, device, warnings)));
     abortUnserved(warnings);
     awaitUsers();
     var innermostFirst =
@@ -121,6 +134,17 @@ public final class ShutdownUnmounter {
       DEVICES
           .problem(attachment)
           .ifPresent(problem -> abort(attachment, "unwritten data is lost: " + problem, warnings));
+    }
+  }
+
+  /// A server may listen and still complete nothing, such as a gateway whose cluster is off.
+  private static void abortIfStalled(
+      Attachment attachment, Path device, Consumer<String> warnings) {
+    try {
+      SysfsBlockDevice.of(device).awaitStall(STALL_TIMEOUT);
+      abort(attachment, "unwritten data is lost: its storage does not respond", warnings);
+    } catch (IOException _) {
+      // The device has been removed.
     }
   }
 

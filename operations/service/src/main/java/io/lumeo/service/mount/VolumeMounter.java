@@ -2,6 +2,7 @@ package io.lumeo.service.mount;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
+import io.lumeo.common.RetryWindow;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.filesystem.FileSystemTools;
 import io.lumeo.filesystem.MountTable;
@@ -11,7 +12,9 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -157,12 +160,12 @@ final class VolumeMounter {
     }
   }
 
-  private interface Growth {
+  interface Growth {
     void run() throws IOException;
   }
 
   /// A full pool must not keep a volume from being mounted.
-  private static void tryToGrow(Growth growth, Consumer<String> warnings) {
+  static void tryToGrow(Growth growth, Consumer<String> warnings) {
     try {
       growth.run();
     } catch (IOException e) {
@@ -211,20 +214,35 @@ final class VolumeMounter {
     DEVICES.detach(attachment.id());
   }
 
-  /// Unmounting on the host would succeed, and leave the container's mount unmonitored.
+  /// Unmounting on the host would succeed, and leave the container's mount unmonitored. A container
+  /// that is starting holds a copy of every mount for a moment.
   private static void requireNoContainer(AttachmentStatus status) throws IOException {
+    var retries = new RetryWindow(Duration.ofSeconds(3), Duration.ofMillis(200));
+    for (Optional<String> user; (user = container(Path.of(status.device()))).isPresent(); ) {
+      if (!retries.awaitNextAttempt()) {
+        throw new StorageException.Busy(
+            "'%s' is in use at %s; stop that first"
+                .formatted(status.attachment().displayName(), user.get()));
+      }
+    }
+  }
+
+  /// Describes a mount in another namespace that would outlast those in this one.
+  private static Optional<String> container(Path device) throws IOException {
+    var ownMounts = MountTable.read().of(device);
     for (var namespace : MountTable.readOtherNamespaces().entrySet()) {
-      for (var mount : namespace.getValue().of(Path.of(status.device()))) {
-        if (status.mountPoints().stream().noneMatch(own -> isPropagated(mount.target(), own))) {
-          throw new StorageException.Busy(
-              "'%s' is in use at %s in the container of process %s; stop that first"
-                  .formatted(
-                      status.attachment().displayName(),
-                      HumanFormat.sanitize(mount.target()),
-                      namespace.getKey().getName(1)));
+      for (var mount : namespace.getValue().of(device)) {
+        if (ownMounts.stream()
+            .noneMatch(own ->
+                own.propagates() == mount.propagates()
+                    && isPropagated(mount.target(), own.target()))) {
+          return Optional.of(
+              "%s in the container of process %s"
+                  .formatted(HumanFormat.sanitize(mount.target()), namespace.getKey().getName(1)));
         }
       }
     }
+    return Optional.empty();
   }
 
   /// Mount propagation also shows a mount below each bind mount of one of its ancestors.

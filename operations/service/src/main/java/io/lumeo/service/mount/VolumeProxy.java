@@ -97,6 +97,7 @@ record VolumeProxy(Path directory, ExternalToolRunner tools) {
       throws IOException {
     var source = attachment.source();
     launch(source, server);
+    protectFromOomKiller();
     var export = new HashMap<String, Object>(exportOptions);
     export.putAll(
         Map.of(
@@ -114,6 +115,16 @@ record VolumeProxy(Path directory, ExternalToolRunner tools) {
     } catch (IOException e) {
       kill();
       throw e;
+    }
+  }
+
+  /// The kernel needs the daemon to free the dirty pages of its device.
+  private void protectFromOomKiller() throws IOException {
+    var pid = Files.readString(pidFile()).strip();
+    try {
+      Files.writeString(Path.of("/proc", pid, "oom_score_adj"), "-1000");
+    } catch (IOException _) {
+      // Root lacks CAP_SYS_RESOURCE in most containers, and the daemon works without this.
     }
   }
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.UnixSockets;
+import io.lumeo.filesystem.SysfsBlockDevice;
 import io.lumeo.nbd.NbdContentId;
 import io.lumeo.nbd.NbdExportPrefix;
 import io.lumeo.nbd.client.NbdClient;
@@ -15,12 +16,14 @@ import java.net.SocketAddress;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.net.UnixDomainSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -29,7 +32,8 @@ import org.jspecify.annotations.Nullable;
 /// The origin of an attached device's data.
 ///
 /// @param address a block device, an NBD URI without TLS, or an [RbdAddress]
-/// @param generation that of the volume's [NbdContentId] when it was attached; null if unknown
+/// @param generation that of the volume's [NbdContentId] when it was attached, or the sequence
+///   number of a block device; null if unknown
 public record VolumeSource(String address, boolean readOnly, @Nullable Long generation) {
   private static final Pattern UNIX = Pattern.compile("nbd\\+unix:///([^?]*)\\?socket=(.+)");
   private static final Pattern TCP = Pattern.compile("nbd://\\[?([^/\\]]+)]?:(\\d+)/(.*)");
@@ -71,6 +75,9 @@ public record VolumeSource(String address, boolean readOnly, @Nullable Long gene
 
   /// Returns this source for the volume's current content only: after a rollback, its I/O fails.
   VolumeSource pinned() throws IOException {
+    if (isDevice()) {
+      return new VolumeSource(address, readOnly, deviceSequence());
+    }
     var export = export().orElse(null);
     try {
       return export == null
@@ -86,11 +93,23 @@ public record VolumeSource(String address, boolean readOnly, @Nullable Long gene
     }
   }
 
+  /// The block device, unless it is gone or another has taken its path.
+  Optional<Path> device() throws IOException {
+    var node = Path.of(address);
+    return Files.exists(node) && Objects.equals(generation, deviceSequence())
+        ? Optional.of(node.toRealPath())
+        : Optional.empty();
+  }
+
+  private @Nullable Long deviceSequence() throws IOException {
+    return SysfsBlockDevice.of(Path.of(address)).sequence().orElse(null);
+  }
+
   /// Whether a new connection would get this size. A gateway learns it with its next heartbeat.
   boolean hasGrownTo(long sizeBytes) throws IOException {
     var export = export().orElse(null);
-    if (export == null) {
-      return true;
+    if (export == null || socket().isEmpty()) {
+      return true; // the root helper has no network access
     }
     try (var client = NbdClient.connect(export.server(), export.name())) {
       return client.sizeBytes() >= sizeBytes;
