@@ -44,6 +44,8 @@ public final class ExternalToolRunner {
     }
   }
 
+  public ExternalToolRunner() {}
+
   /// Whether systemd manages this host.
   public static boolean hasSystemd() {
     return Files.isDirectory(Path.of("/run/systemd/system"));

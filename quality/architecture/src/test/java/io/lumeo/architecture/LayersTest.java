@@ -91,7 +91,9 @@ class LayersTest {
               entry("tuning", Set.of("storage", "commands", "lvm", "forecasts")),
               entry("nbd", Set.of("block")),
               entry("grpc", Set.of()),
-              entry("plugins", Set.of("cli", "service", "grpc", "http", "storage", "block")),
+              entry(
+                  "plugins",
+                  Set.of("filesystem", "cli", "service", "grpc", "http", "storage", "block")),
               entry("pools", Set.of("storage", "thin", "block")),
               entry("cluster.protocol", Set.of("storage", "block")),
               entry("cluster.metadata", Set.of("cluster.protocol", "storage", "block")),
@@ -250,7 +252,15 @@ class LayersTest {
               entry("cli.storage", Set.of("cli", "service", "block", "storage")),
               entry(
                   "cli.pools",
-                  Set.of("cli", "cli.storage", "service", "pools", "thin", "block", "storage")),
+                  Set.of(
+                      "filesystem",
+                      "cli",
+                      "cli.storage",
+                      "service",
+                      "pools",
+                      "thin",
+                      "block",
+                      "storage")),
               entry(
                   "cli.cluster",
                   Set.of(
