@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Inspects snapshots on real LVM while their origins are mounted and written. The inspection must
 /// be invisible on the host.
+@Tag("helper")
 @Tag("lvm")
 @Tag("commands")
 class LvmInspectionIT {
