@@ -118,7 +118,7 @@ class CommandsTest {
         .startsWith("NAME  KIND     SIZE   MAPPED    FREES  COUNTED  ORIGIN  CREATED")
         .contains("v     volume  1 GiB  192 KiB  192 KiB  now      -       20");
     assertThat(ok("volume", "resize", "v", "+1G").out())
-        .startsWith("volume 'v' resized to 2 GiB\nany file system on the volume keeps its size");
+        .startsWith("volume 'v' resized to 2 GiB\nan ext4 or XFS file system on it grows");
     assertThat(ok("volume", "show", "v").out())
         .contains("size:             2 GiB (2147483648)")
         .contains("exclusive:        192 KiB (196608)")
@@ -636,7 +636,7 @@ class CommandsTest {
           pool message create_thin 16777216 | 2 | 16777216
           pool create --data-size 64M   | 11 | already
           pool list --output xml        | 2 | xml
-          volume umount v               | 3 | 'v' is not mounted
+          volume umount /mnt/nowhere    | 3 | '/mnt/nowhere' is not mounted
           """)
   void anErrorIsOneLineAndAnExitCode(String words, int exitCode, String message)
       throws IOException {

@@ -398,7 +398,7 @@ class PoolStorageSystemTest {
     assertRefused(
         new Change.ExtendVolume(v, 4 * MIB, FileSystemResize.GROW),
         Unsupported.class,
-        "cannot resize file systems");
+        "not mounted on this host");
     assertRefused(
         new Change.ExtendVolume(pool.snapshot("v", "s"), 4 * MIB, FileSystemResize.LEAVE),
         Refused.class,
@@ -917,7 +917,7 @@ class PoolStorageSystemTest {
                 pool.pool(), "p", 1, null, null, List.of(), List.of(), null, tags()),
             "cannot contain other pools",
             new Change.GrowFileSystem(v),
-            "cannot resize file systems",
+            "not mounted on this host",
             new Change.ExtendSnapshotStore(v, 5),
             "only thin snapshots",
             new Change.RepairPoolMetadata(pool.pool()),

@@ -79,7 +79,6 @@ class CommandAliasesTest {
   void wrongCommandSuggestsCorrectOne() {
     lumeo.fails(2, "with: lumeo snapshot create photos", "snapshot photos");
     lumeo.fails(2, "did you mean 'list'?", "snapshot lst");
-    lumeo.fails(2, "'lumeo volume export' shows", "volume attach photos");
     lumeo.fails(2, "'lumeo pool list' lists", "host list");
     lumeo.fails(2, "did you mean '--file'?", "snapshot restore photos@monday --path /etc");
     lumeo.fails(2, "URLs can name a system", "ls https://db1:8443/photos");

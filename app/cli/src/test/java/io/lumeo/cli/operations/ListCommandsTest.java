@@ -173,8 +173,10 @@ class ListCommandsTest {
 
   @Test
   void growingAWrittenVolumeRemindsOfItsFileSystem() {
-    assertThat(lumeo.ok("volume grow photos +1G")).contains("resized to 2 GiB", "run resize2fs");
-    assertThat(lumeo.ok("volume grow images:base +1G")).doesNotContain("run resize2fs");
+    assertThat(lumeo.ok("volume grow photos +1G"))
+        .contains("resized to 2 GiB", "grows when Lumeo mounts it");
+    assertThat(lumeo.ok("volume grow images:base +1G"))
+        .doesNotContain("grows when Lumeo mounts it");
   }
 
   @Test

@@ -253,14 +253,7 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
 
     @Override
     public AdmissionCheck guards(Endpoints endpoints) {
-      return (system, change) -> {
-        var host =
-            system.name().equals(endpoints.source().name())
-                ? endpoints.source()
-                : endpoints.target();
-        return ManualChangeChecks.of(context, Optional.of(endpoints.configuration()))
-            .check(system, change);
-      };
+      return ManualChangeChecks.of(context, Optional.of(endpoints.configuration()));
     }
 
     /// The audit log must be closed before the configuration is changed.

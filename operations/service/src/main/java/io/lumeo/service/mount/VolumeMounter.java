@@ -218,7 +218,8 @@ final class VolumeMounter {
   /// that is starting holds a copy of every mount for a moment.
   private static void requireNoContainer(AttachmentStatus status) throws IOException {
     var retries = new RetryWindow(Duration.ofSeconds(3), Duration.ofMillis(200));
-    for (Optional<String> user; (user = container(Path.of(status.device()))).isPresent(); ) {
+    var device = Path.of(status.device());
+    for (var user = container(device); user.isPresent(); user = container(device)) {
       if (!retries.awaitNextAttempt()) {
         throw new StorageException.Busy(
             "'%s' is in use at %s; stop that first"
