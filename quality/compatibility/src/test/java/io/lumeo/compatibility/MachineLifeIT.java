@@ -1,0 +1,333 @@
+package io.lumeo.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.rig.UserModeLinuxGuest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Follows a Debian machine with its own kernel and systemd from the installation of the package to
+/// its removal. The checksums of its files and the database's acknowledged rows are kept outside
+/// the machine, and compared after every event.
+///
+/// The packaged server has the pool `tank` and its state on the second disk. The third disk has a
+/// pool of `lumeo up`, which becomes a service.
+@Order(2)
+@Tag("packaging")
+@Tag("bin")
+@Tag("service")
+@Tag("server")
+@Tag("helper")
+@Tag("filesystem")
+class MachineLifeIT {
+  private static final Path ROOT = Path.of(System.getProperty("lumeo.root")).toAbsolutePath();
+
+  /// Debian's PostgreSQL unit requires the mounts of this directory.
+  private static final String DATABASE = "/var/lib/postgresql";
+
+  private static final String MOUNT_BY_HAND =
+      "lumeo volume mount tank:vol0 /srv/by-hand --fs ext4 --yes";
+
+  private static final String CONFIGURATION =
+      """
+      hosts: [{name: tank, kind: pool, directory: /var/lib/lumeo/pool}]
+      server: {pool: {directory: /var/lib/lumeo/pool}}
+      policies: [{id: often, volumes: [{name: db}], schedule: "* * * * *", retention: {last: 60}}]
+      growth: [{name: db, volume: db, threshold: 60%, step: 256M, maximum: 512M}]
+      channels: [{name: file, kind: command, command: [/usr/bin/tee, -a, /run/lumeo/alerts]}]
+      """;
+
+  /// `await` gives up before the rig does, so that a failure can show the journal.
+  private static final String FUNCTIONS =
+      """
+      await() { timeout 240 sh -c "until $1; do sleep ${2:-1}; done"; }
+      fails() { if "$@" 2>&1; then exit 1; fi; }
+      sql() { runuser -u postgres -- psql -qAt -c "$1"; }
+      """;
+
+  @TempDir private Path scratch;
+  private final Map<String, String> checksums = new TreeMap<>();
+  private List<Path> disks;
+  private UserModeLinuxGuest guest;
+
+  @BeforeEach
+  void createMachine() {
+    // The AOT cache makes little difference in this guest.
+    script("packaging/dist").run("--quick", "--deb", scratch).expectSuccess();
+    var debian = script("quality/rig/fetch-tools").run("debian").expectSuccess().stdout().strip();
+    disks = List.of(scratch.resolve("root"), scratch.resolve("tank"), scratch.resolve("other"));
+    ExternalTool.named("cp").run("--sparse=always", debian, disks.getFirst()).expectSuccess();
+    for (var disk : disks.subList(1, 3)) {
+      ExternalTool.named("mkfs.ext4").run("-q", "-m0", disk, "2G").expectSuccess();
+    }
+    boot(disks);
+  }
+
+  @AfterEach
+  void destroyMachine() {
+    if (guest != null) {
+      guest.cutPower();
+    }
+  }
+
+  @Test
+  void nothingIsLostFromInstallationToRemoval() throws IOException {
+    install();
+    startDatabaseOnPersistentMount();
+    var writtenAt = writeUnsyncedFile();
+    installPoolAsService();
+    scheduledSnapshotHasUnsyncedFile(writtenAt);
+    fileSystemGrowsAutomatically();
+    fullDiskRaisesAlert();
+    upgradeUnderLoad();
+    cutPower();
+    powerOffWithUnsyncedFiles();
+    bootWithALateDisk();
+    remove();
+  }
+
+  private void install() throws IOException {
+    Files.writeString(scratch.resolve("tank.yaml"), CONFIGURATION);
+    shell(
+        """
+        echo '/dev/ubdb /var/lib/lumeo ext4 X-mount.mkdir 0 2' >>/etc/fstab
+        e2label /dev/ubdc other
+        echo 'LABEL=other /srv/disk ext4 X-mount.mkdir,nofail,x-systemd.device-timeout=1h' >>/etc/fstab
+        mount --all
+        dpkg --install "$scratch"/*.deb
+        cp "$scratch/tank.yaml" /etc/lumeo/conf.d/
+        systemctl enable --now lumeo-server
+        """);
+    assertThat(shell("ps -o user= " + mainProcess("lumeo-server"))).isEqualTo("lumeo");
+  }
+
+  private void startDatabaseOnPersistentMount() {
+    shell(
+        """
+        lumeo volume create tank:db 256M
+        lumeo volume mount tank:db $database --fs ext4 --persistent --yes
+        pg_createcluster 15 main --start -- --data-checksums
+        sql 'create table ledger (id serial primary key, text text default md5(random()::text))'
+        """);
+    assertThat(shell("findmnt -no SOURCE,FSTYPE $database")).matches("/dev/nbd\\d+ +ext4");
+    startTransactions();
+  }
+
+  private String writeUnsyncedFile() {
+    write(DATABASE + "/unsynced", "100K");
+    return shell("date -u +%FT%T.%N");
+  }
+
+  private void installPoolAsService() {
+    var refusal =
+        shell(
+            """
+            chown daemon /srv/disk
+            setpriv --reuid=daemon lumeo up /srv/disk/my-pool --rest 0 --volume-size 64M >/dev/null &
+            await 'test -e /srv/disk/my-pool/server.json'
+            fails lumeo service install /srv/disk/my-pool
+            kill $!
+            wait
+            """);
+    assertThat(refusal).contains("is served by process");
+    shell(
+        """
+        lumeo service install /srv/disk/my-pool --rest 9001
+        lumeo volume mount /srv/disk/my-pool:vol0 /srv/other --fs ext4 --persistent --yes
+        """);
+    write("/srv/other/file", "1M");
+    assertThat(shell("runuser -u daemon lumeo snapshot create /srv/disk/my-pool:vol0 frozen 2>&1"))
+        .doesNotContain("crash-consistent");
+  }
+
+  private void scheduledSnapshotHasUnsyncedFile(String writtenAt) {
+    shell(
+        """
+        export first='[.items[] | select(.createdAt > "%s")] | min_by(.createdAt).address'
+        await 'lumeo snapshot list tank:db -o json | jq -er "$first" >/run/snapshot' 5
+        lumeo snapshot mount "$(cat /run/snapshot)" /srv/snapshot --yes
+        """
+            .formatted(writtenAt));
+    assertThat(checksum("/srv/snapshot/unsynced")).isEqualTo(checksums.get(DATABASE + "/unsynced"));
+    shell("umount /srv/snapshot");
+  }
+
+  /// Both files together are larger than the original file system.
+  private void fileSystemGrowsAutomatically() {
+    write(DATABASE + "/large", "120M");
+    shell("await '[ $(df -m --output=size $database | tail -n 1) -gt 400 ]'");
+    write(DATABASE + "/larger", "140M");
+    verify();
+  }
+
+  /// The database is paused meanwhile, because a write to a new block would fail.
+  private void fullDiskRaisesAlert() {
+    shell(
+        """
+        fails grep -sE 'PoolDiskFull|PoolOutOfSpace' /run/lumeo/alerts
+        await 'fsfreeze --freeze $database'
+        fails fallocate --length 2G /var/lib/lumeo/filler
+        fails cp /dev/zero /var/lib/lumeo/filler-rest
+        await 'grep -qsE "PoolDiskFull|PoolOutOfSpace" /run/lumeo/alerts'
+        rm /var/lib/lumeo/filler*
+        fsfreeze --unfreeze $database
+        """);
+    awaitTransaction();
+    verify();
+  }
+
+  private void upgradeUnderLoad() {
+    var units = List.of("lumeo-server", "lumeo-helper", "'lumeo-pool@*'");
+    var before = units.stream().map(this::mainProcess).toList();
+    var postgres = mainProcess("postgresql@15-main");
+    write(DATABASE + "/before-upgrade", "1M");
+    shell("dpkg --install \"$scratch\"/*.deb");
+
+    assertThat(units)
+        .map(this::mainProcess)
+        .doesNotContain("0")
+        .doesNotContainAnyElementsOf(before);
+    assertThat(mainProcess("postgresql@15-main")).isEqualTo(postgres);
+    awaitTransaction();
+    verify();
+  }
+
+  private void cutPower() {
+    write(DATABASE + "/flushed", "1M");
+    shell("sync --file-system /etc; sync " + String.join(" ", checksums.keySet()));
+    awaitTransaction();
+    guest.cutPower();
+
+    boot(disks);
+    assertThat(shell("systemctl is-system-running --wait")).isEqualTo("running");
+    verify();
+  }
+
+  private void powerOffWithUnsyncedFiles() {
+    shell(MOUNT_BY_HAND);
+    startTransactions();
+    // This service declares no dependency, keeps a mount busy, and is slow to stop.
+    shell(
+        """
+        systemd-run --description=slow --property=KillMode=mixed sh -c 'cd /srv/other
+          trap "sleep 15; echo late | tee late /srv/by-hand/late" TERM
+          sleep 1d & touch /run/started; wait'
+        await 'test -e /run/started'
+        """);
+    var script = "echo saved | tee $database/note /srv/other/note /srv/by-hand/note; poweroff";
+    assertThat(guest.powerOffWith(prelude() + script)).doesNotContain("I/O error");
+  }
+
+  private void bootWithALateDisk() {
+    boot(disks.subList(0, 2));
+    shell("await 'systemctl is-active multi-user.target'; await pg_isready");
+    assertThat(shell("find /srv/disk /srv/other -mindepth 1")).as("a new pool").isEmpty();
+
+    shell("losetup --find \"$scratch/other\"; await 'systemctl is-active /srv/other'");
+    shell(MOUNT_BY_HAND);
+    assertThat(shell("cat $database/note /srv/other/note /srv/by-hand/note"))
+        .isEqualTo("saved\nsaved\nsaved");
+    assertThat(shell("cat /srv/other/late /srv/by-hand/late")).isEqualTo("late\nlate");
+    assertThat(shell("journalctl --output=cat"))
+        .doesNotContain("ordering cycle", "Missing '='", "logback", "disconnecting '");
+    verify();
+  }
+
+  private void remove() {
+    write(DATABASE + "/before-removal", "1M");
+    assertThat(shell("fails dpkg --remove lumeo")).contains(DATABASE);
+    verify();
+
+    shell(
+        """
+        systemctl stop postgresql@15-main
+        await 'umount $database'
+        umount /srv/other /srv/by-hand
+        lumeo service uninstall /srv/disk/my-pool
+        dpkg --purge lumeo
+        fails pgrep -a 'java|qemu'
+        test -s /var/lib/lumeo/pool/pool.meta
+        """);
+  }
+
+  /// Turns periodic writeback off, so that an unsynced file stays in memory.
+  private void boot(List<Path> attached) {
+    guest = UserModeLinuxGuest.bootSystemd(attached);
+    shell("sysctl vm.dirty_writeback_centisecs=0");
+  }
+
+  /// Commits a few rows per second, and records each one on the host after its commit.
+  private void startTransactions() {
+    shell(
+        """
+        touch "$scratch/committed"
+        printf '%s\\n' 'insert into ledger default values returning * \\watch 0.3' |
+          runuser -u postgres -- psql -qAt >>"$scratch/committed" &
+        """);
+    awaitTransaction();
+  }
+
+  private void awaitTransaction() {
+    shell(
+        """
+        export rows=$(wc -l <"$scratch/committed")
+        await '[ $(wc -l <"$scratch/committed") -gt $((rows + 2)) ]'
+        """);
+  }
+
+  private void write(String file, String size) {
+    shell("head -c %s /dev/urandom >%s".formatted(size, file));
+    checksums.put(file, checksum(file));
+  }
+
+  private String checksum(String file) {
+    return shell("cksum <" + file);
+  }
+
+  /// Reads the files from the volumes, past the page cache, and the rows from the database.
+  private void verify() {
+    shell("await pg_isready");
+    checksums.forEach((file, expected) ->
+        assertThat(shell("dd if=%s bs=4M iflag=direct | cksum".formatted(file)))
+            .as(file)
+            .isEqualTo(expected));
+    var committed = shell("grep . \"$scratch/committed\"").lines().toList();
+    assertThat(shell("sql 'table ledger'").lines()).containsAll(committed);
+  }
+
+  private String mainProcess(String unit) {
+    return shell("systemctl show --value --property=MainPID " + unit);
+  }
+
+  private String shell(String script) {
+    var result = guest.shell(prelude() + script);
+    if (result.exit() != 0) {
+      var journal = guest.shell("journalctl --boot --lines=80 --no-hostname").stdout();
+      throw new AssertionError(
+          String.join("\n", script, result.stdout(), result.stderr(), journal));
+    }
+    return result.stdout().strip();
+  }
+
+  private String prelude() {
+    return "export scratch='/host%s' database=%s\n%s".formatted(scratch, DATABASE, FUNCTIONS);
+  }
+
+  private static ExternalTool script(String path) {
+    return ExternalTool.of(List.of(ROOT.resolve(path).toString()))
+        .with("JAVA_HOME", System.getProperty("java.home"))
+        .within(TestTimeouts.LONG_JOB);
+  }
+}
