@@ -27,11 +27,13 @@ public final class ShutdownUnmounter {
   private static final String SYSTEMD = "systemd";
   private static final String UNIT_PREFIX = "lumeo-unmount-";
 
+  private static final Path RELEASED = DEVICES.root().resolve("released");
+
   /// The first of several units does the work, and the others need not start Java.
   private static final String STOP_COMMAND =
       ("/usr/bin/env flock --close %1$s sh -c"
-              + " '! ls %1$s/*.json >/dev/null 2>&1 || exec \"$LAUNCHER\" service shutdown'")
-          .formatted(DEVICES.root());
+              + " 'test -e %2$s || exec \"$LAUNCHER\" service shutdown'")
+          .formatted(DEVICES.root(), RELEASED);
 
   /// A line of `systemctl list-jobs`. The jobs that wait for this unit are not running.
   private static final Pattern OTHER_STOP_JOB =
@@ -124,6 +126,7 @@ public final class ShutdownUnmounter {
             warnings);
       }
     }
+    Files.writeString(RELEASED, "");
     return true;
   }
 
