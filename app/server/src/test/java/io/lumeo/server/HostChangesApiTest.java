@@ -373,13 +373,6 @@ class HostChangesApiTest {
         .anySatisfy(item -> assertThat(item).containsEntry("originalName", "web-1"));
     api.ask("POST", own + "/trash/web-1/restore", "");
     assertThat(api.ask("GET", own + "/snapshots/web-1", "")).containsEntry("origin", "web");
-
-    // Renames are validated as in the CLI, because mounts are identified by volume name.
-    var mounts = Files.createDirectory(directory.resolve("pool/mounts"));
-    var record = Files.writeString(mounts.resolve("web.json"), "unreadable");
-    api.refused(
-        403, "whether 'web' is mounted", "PATCH", own + "/volumes/web", "{\"name\": \"w\"}");
-    Files.delete(record);
   }
 
   @Test

@@ -74,6 +74,14 @@ class MountedVolumeFaultsIT {
             lumeo policy add v --daily --name p
             lumeo policy run p
             captured v@latest policy
+            rest() {
+              curl -s -H "Authorization: Bearer $(cat pool/token)" -X "$1" --json "$3" \
+                "http://127.0.0.1:$(jq .restPort pool/server.json)/api/v1/systems/local/$2"
+            }
+            echo rest >mnt/f
+            rest POST snapshots '{"name": "r", "origin": "v"}'
+            captured v@r rest
+            rest PATCH volumes/v '{"name": "w"}' | grep 'is mounted at'
             echo clone >mnt/f
             lumeo volume clone v c
             captured c clone
