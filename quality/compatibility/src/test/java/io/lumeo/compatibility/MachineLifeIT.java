@@ -206,6 +206,9 @@ class MachineLifeIT {
 
   private void cutPower() {
     write(DATABASE + "/flushed", "1M");
+    // As an administrator would write it who has not read the manual.
+    shell(
+        "sed -i -E '/postgresql/s/ lumeo [^ ]+/ lumeo defaults/' /etc/fstab; grep 'lumeo defaults' /etc/fstab");
     shell("sync --file-system /etc; sync " + String.join(" ", checksums.keySet()));
     awaitTransaction();
     guest.cutPower();

@@ -31,7 +31,7 @@ public final class ShutdownUnmounter {
 
   /// The first of several units does the work, and the others need not start Java.
   private static final String STOP_COMMAND =
-      ("/usr/bin/env flock --close %1$s sh -c"
+      ("/usr/bin/env flock --close %1$s/shutdown.lock sh -c"
               + " 'test -e %2$s || exec \"$LAUNCHER\" service shutdown'")
           .formatted(DEVICES.root(), RELEASED);
 
@@ -81,6 +81,7 @@ public final class ShutdownUnmounter {
                 "--setenv=LUMEO_SUPERVISED=1", // a checkout must not start a build
                 "--property=After=" + after,
                 "--property=IgnoreOnIsolate=yes",
+                "--property=UMask=0077", // no other user can hold the lock
                 "--property=TimeoutStopSec=" + STOP_TIMEOUT.toSeconds(),
                 "--property=ExecStop=" + STOP_COMMAND,
                 "true"));
