@@ -111,7 +111,8 @@ final class CommandAliases {
           case "start", "init" -> "'lumeo up' creates a pool and serves it";
           case "stop", "down" -> "Ctrl-C or SIGTERM stops 'lumeo up'";
           case "check", "fsck", "health" ->
-              "'lumeo doctor' checks a host, 'lumeo pool check' checks a pool's metadata";
+              "'lumeo doctor' checks a host, 'lumeo pool check' checks a pool's metadata,"
+                  + " 'lumeo volume attach' gives a device for fsck";
           default -> null;
         });
   }

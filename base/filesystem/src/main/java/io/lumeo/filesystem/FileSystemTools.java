@@ -190,7 +190,9 @@ public record FileSystemTools(ExternalToolRunner tools) {
                     new BigInteger(line.substring("CapBnd:".length()).strip(), 16)
                         .testBit(CAP_SYS_RESOURCE));
     return lacksCapability
-        ? Optional.of("growing a mounted %s requires CAP_SYS_RESOURCE".formatted(type))
+        ? Optional.of(
+            "without CAP_SYS_RESOURCE, %s grows only when its resized volume is mounted again"
+                .formatted(type))
         : Optional.empty();
   }
 

@@ -148,6 +148,8 @@ class MachineLifeIT {
         lumeo volume mount /srv/disk/my-pool:vol0 /srv/other --fs ext4 --persistent --yes
         """);
     write("/srv/other/file", "1M");
+    shell("lumeo volume trim /srv/disk/my-pool:vol0"); // as root, in another user's pool
+
     assertThat(shell("runuser -u daemon lumeo snapshot create /srv/disk/my-pool:vol0 frozen 2>&1"))
         .doesNotContain("crash-consistent");
   }

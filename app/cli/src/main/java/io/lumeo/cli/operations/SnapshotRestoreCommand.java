@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
       "",
       "Restoring files requires root, and never overwrites a file.",
       "--in-place first saves the volume's current content in a safety snapshot. A volume"
-          + " that is in use is rolled back at its next activation."
+          + " that is in use is refused, or on LVM rolled back at its next activation."
     })
 final class SnapshotRestoreCommand extends AbstractSnapshotCommand {
 

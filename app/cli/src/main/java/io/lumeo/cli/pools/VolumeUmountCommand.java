@@ -65,7 +65,7 @@ final class VolumeUmountCommand implements Callable<Integer> {
     printer.done(
         mount.persistent()
             ? done + "; it is mounted again at boot, unless you repeat this with --persistent"
-            : done,
+            : done + (persistent ? ", and is not mounted at boot" : ""),
         mount);
     return ExitCode.OK.code();
   }

@@ -1,6 +1,7 @@
 package io.lumeo.service.local;
 
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.service.mount.AttachmentAwareStorageSystem;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
@@ -37,7 +38,7 @@ public final class ServerRequiredSystem extends ForwardingStorageSystem {
   }
 
   private StorageSystem served() throws StorageSystemException {
-    if (!system.recordsChanges()) {
+    if (!AttachmentAwareStorageSystem.driverOf(system).recordsChanges()) {
       throw new StorageSystemException.Denied(
           ("cannot audit the change: %s belongs to another user and its server has stopped;"
                   + " run the command as that user")

@@ -202,11 +202,11 @@ public record MountService(LocalServiceContext context) {
     }
     if (!context.dryRun()) {
       VolumeMounter.requireRoot();
-      if (status != null) {
-        VolumeMounter.unmount(status.attachment().id(), force);
-      }
       if (entry != null) {
         PersistentMounts.SYSTEM.remove(entry.target());
+      }
+      if (status != null) {
+        VolumeMounter.unmount(status.attachment().id(), force);
       }
     }
     return status != null
