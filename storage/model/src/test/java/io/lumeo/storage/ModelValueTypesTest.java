@@ -1,11 +1,13 @@
 package io.lumeo.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanOutcome;
@@ -136,5 +138,31 @@ class ModelValueTypesTest {
   void theNoOpMonitorNeverCancels() {
     ProgressMonitor.none().report("copying", 1, 2);
     assertThat(ProgressMonitor.none().isCancelled()).isFalse();
+  }
+
+  @Test
+  void generationAdvancesAndCannotBeEdited() {
+    var tags = VolumeTags.withNextGeneration(VolumeTags.withNextGeneration(List.of("web")));
+
+    assertThat(tags).hasSize(2).contains("web");
+    assertThat(VolumeTags.generationIn(tags)).isEqualTo(2);
+    assertThatThrownBy(() -> VolumeTags.checkNotReserved(tags)).hasMessageContaining("reserved");
+  }
+
+  @Test
+  void listingsShowThatASnapshotIsOnlyCrashConsistent() {
+    var tags =
+        List.of("web", VolumeTags.MANAGED, VolumeTags.hold("backup"), VolumeTags.CRASH_CONSISTENT);
+
+    assertThat(VolumeTags.forDisplay(tags))
+        .containsExactly("web", "held by backup", "crash-consistent");
+  }
+
+  @Test
+  void warningsAreEffectsThatCanBeListedAlone() {
+    var outcome = PlanOutcome.alreadyFinished("id").withWarning("not frozen");
+
+    assertThat(outcome.effects()).hasSize(2).endsWith("warning: not frozen");
+    assertThat(outcome.warnings()).containsExactly("not frozen");
   }
 }
