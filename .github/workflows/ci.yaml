@@ -28,13 +28,13 @@ jobs:
           cache: maven
       - run: ./dev test
 
-  # The integration tests install Debian packages, mount file systems and create loop devices.
+  # The integration tests install Debian packages, mount file systems, and create and throttle loop devices.
   check:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:
       image: debian:12
-      options: --privileged --init --volume /dev:/dev
+      options: --privileged --init --cgroupns=host --volume /dev:/dev
     steps:
       - name: Install Git
         run: |

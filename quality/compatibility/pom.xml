@@ -63,6 +63,13 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <!-- The overloaded cluster and its workloads. -->
+      <groupId>io.lumeo</groupId>
+      <artifactId>benchmarks</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>com.icegreen</groupId>
       <artifactId>greenmail</artifactId>
       <scope>test</scope>

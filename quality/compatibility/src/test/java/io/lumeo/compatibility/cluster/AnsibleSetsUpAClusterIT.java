@@ -7,6 +7,7 @@ import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.RepositoryPaths;
 import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.rig.NamespaceMachines;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,6 +2,7 @@ package io.lumeo.compatibility.cluster;
 
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.testing.rig.NamespaceMachines;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Arrays;

@@ -1,4 +1,4 @@
-package io.lumeo.compatibility;
+package io.lumeo.testing.rig;
 
 /// A lock on this host's network interfaces for concurrent tests. When an address is added or
 /// removed, Chromium fails its requests with `ERR_NETWORK_CHANGED`, even on loopback.
