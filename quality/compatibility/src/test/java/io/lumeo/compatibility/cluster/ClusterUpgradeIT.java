@@ -7,6 +7,7 @@ import io.lumeo.cluster.driver.RollingUpgrade;
 import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.LocalCluster;
+import io.lumeo.cluster.protocol.SoftwareVersion;
 import io.lumeo.compatibility.DocPageRunner;
 import io.lumeo.compatibility.EveryCommandInTheDocsIT;
 import io.lumeo.compatibility.ExecutableDocPage;
@@ -20,6 +21,7 @@ import io.lumeo.testing.rig.Launcher;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
@@ -28,13 +30,16 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/// `lumeo cluster upgrade --all` on real processes under load.
+/// `lumeo cluster upgrade` on real processes under load. The nodes' logs are kept in
+/// `target/upgrade/METHOD`.
 @Nightly
 @Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own timeout
 @Tag("network")
@@ -45,21 +50,37 @@ class ClusterUpgradeIT {
   /// The pause between steps of the client, which shares its CPUs with ten processes.
   private static final Duration PACE = Duration.ofMillis(50);
 
+  /// The last release. It is named by its commit, because a clone may lack the tag.
+  private static final String RELEASE = "0.1.0";
+
+  private static final String RELEASE_COMMIT = "6d75758b348feb62c852651b729e560594b2d13f";
+
   private interface Step {
     void run() throws IOException;
   }
 
-  /// Contains the node logs.
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path directory;
 
+  @AfterEach
+  void keepLogs(TestInfo test) throws IOException {
+    var logs = Path.of("target", "upgrade", test.getTestMethod().orElseThrow().getName());
+    try (var files = Files.walk(directory)) {
+      for (var log : files.filter(file -> file.toString().endsWith(".log")).toList()) {
+        var copy = logs.resolve(directory.relativize(log));
+        Files.createDirectories(copy.getParent());
+        Files.copy(log, copy, StandardCopyOption.REPLACE_EXISTING);
+      }
+    }
+  }
+
   @Test
   void noCallOnVolumesFilesOrBucketsFails() throws Exception {
-    try (var up = start()) {
-      try (var client = clientOfAVolume(up);
+    try (var up = start(Launcher.path())) {
+      try (var client = clientOfAVolume(up, Launcher.path());
           var admin = ClusterAdminClient.open(new ClusterAdminDirectory(cluster()).credentials());
           var files = new FileLoadGenerator(admin, new Random(1))) {
-        var s3 = clientOfABucket();
+        var s3 = clientOfABucket(Launcher.path());
         s3.step();
         files.awaitProgress();
 
@@ -75,28 +96,114 @@ class ClusterUpgradeIT {
     }
   }
 
+  /// The release creates the cluster and its data. As in the manual, a symbolic link is then
+  /// switched, and the new build runs the upgrade.
+  @Test
+  void lastReleaseIsUpgradedUnderLoad() throws Exception {
+    var release =
+        program(RepositoryPaths.root().resolve("quality/rig/build-release").toString())
+            .run(RELEASE_COMMIT)
+            .expectSuccess()
+            .stdout()
+            .strip();
+    var installed = Files.createSymbolicLink(directory.resolve("lumeo"), Path.of(release));
+    try (var up = start(installed.toString())) {
+      try (var client = clientOfAVolume(up, release)) {
+        var s3 = clientOfABucket(release);
+        exercise(client, s3);
+        run(release, "snapshot", "create", "db@released");
+        var snapshot = digestOf("db@released");
+        assertThat(versionLine())
+            .contains(RELEASE)
+            .doesNotContain(SoftwareVersion.CURRENT.toString());
+
+        ExternalTool.named("ln").run("-sfn", Launcher.path(), installed).expectSuccess();
+        var upgrade = underLoad(client, () -> during(this::upgradeByCommand, s3::step));
+
+        assertThat(upgrade.stdout() + upgrade.stderr()).contains("9/9 restarting");
+        await()
+            .untilAsserted(() ->
+                assertThat(versionLine())
+                    .contains(SoftwareVersion.CURRENT.toString())
+                    .doesNotContain(RELEASE));
+        exercise(client, s3);
+        assertThat(digestOf("db@released")).isEqualTo(snapshot);
+      }
+      scrubAndStop(up);
+    }
+  }
+
   @Test
   void documentedExamplesWork() throws IOException, InterruptedException {
     var page = RepositoryPaths.path(Path.of("docs/how-to", EveryCommandInTheDocsIT.UPGRADE));
     new DocPageRunner(directory).run(ExecutableDocPage.read(page));
   }
 
-  private ExternalTool.Background start() {
-    return ExternalTool.of(List.of(Launcher.path()))
-        .with("JAVA_HOME", System.getProperty("java.home"))
-        .with(Launcher.OPTIONS_VARIABLE, Launcher.SHORT_LIVED)
-        .within(TestTimeouts.LONG_JOB)
-        .start("cluster", "up", cluster(), "--restart-after", "1s");
+  /// Verifies all data, and then writes more.
+  private static void exercise(ReconnectingQemuClient client, RetryingS3Client s3)
+      throws IOException {
+    client.readAll();
+    s3.readAll();
+    for (int step = 0; step < 30; step++) {
+      client.step();
+      s3.step();
+    }
   }
 
-  private ReconnectingQemuClient clientOfAVolume(ExternalTool.Background up) throws IOException {
+  private String digestOf(String export) {
+    var uri = LocalCluster.nbdUri(cluster().resolve("nbd.sock"), export);
+    return ExternalTool.named("bash")
+        .run("-o", "pipefail", "-c", "nbdcopy \"$0\" - | cksum", uri)
+        .expectSuccess()
+        .stdout();
+  }
+
+  private String versionLine() {
+    var status = lumeo("cluster", "status");
+    return status
+        .stdout()
+        .lines()
+        .filter(line -> line.startsWith("version:"))
+        .findFirst()
+        .orElseThrow(() -> new AssertionError(status));
+  }
+
+  private ExternalTool.Result upgradeByCommand() {
+    return run(
+        Launcher.path(),
+        "cluster",
+        "upgrade",
+        "--",
+        "sh",
+        "-c",
+        "kill $(cat \"$0\"/{node}/pid)",
+        cluster());
+  }
+
+  private ExternalTool.Result run(String launcher, Object... words) {
+    return program(launcher).with("LUMEO_DIR", cluster().toString()).run(words).expectSuccess();
+  }
+
+  private ExternalTool.Background start(String launcher) {
+    return program(launcher).start("cluster", "up", cluster(), "--restart-after", "1s");
+  }
+
+  private static ExternalTool program(String path) {
+    return ExternalTool.of(List.of(path))
+        .with("JAVA_HOME", System.getProperty("java.home"))
+        .with(Launcher.OPTIONS_VARIABLE, Launcher.SHORT_LIVED)
+        .within(TestTimeouts.LONG_JOB);
+  }
+
+  private ReconnectingQemuClient clientOfAVolume(ExternalTool.Background up, String launcher)
+      throws IOException {
     up.await(() -> Files.exists(cluster().resolve("server.json")));
-    lumeo("volume", "create", "db", ReconnectingQemuClient.VOLUME_BYTES).expectSuccess();
+    run(launcher, "volume", "create", "db", ReconnectingQemuClient.VOLUME_BYTES);
     return new ReconnectingQemuClient(cluster().resolve("nbd.sock"), "db");
   }
 
-  private RetryingS3Client clientOfABucket() throws IOException {
-    var key = S3Cluster.Key.of(lumeo("access-key", "create", "load"));
+  private RetryingS3Client clientOfABucket(String launcher) throws IOException {
+    var key = S3Cluster.Key.of(run(launcher, "access-key", "create", "load"));
     var endpoint = LocalCluster.open(new ClusterAdminDirectory(cluster())).s3Urls().getFirst();
     return new RetryingS3Client(endpoint + "/bucket", key, directory);
   }
