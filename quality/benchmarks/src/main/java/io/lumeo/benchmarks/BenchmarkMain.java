@@ -2,6 +2,7 @@ package io.lumeo.benchmarks;
 
 import io.lumeo.benchmarks.cluster.ClusterBenchmark;
 import io.lumeo.benchmarks.cluster.ErasureCodingBenchmark;
+import io.lumeo.benchmarks.cluster.FairnessBenchmark;
 import io.lumeo.benchmarks.cluster.FilesBenchmark;
 import io.lumeo.benchmarks.cluster.StoreBenchmark;
 import io.lumeo.benchmarks.hosts.AgentBenchmark;
@@ -11,6 +12,7 @@ import io.lumeo.benchmarks.hosts.SnapshotTransferBenchmark;
 import io.lumeo.benchmarks.hosts.SshBenchmark;
 import io.lumeo.benchmarks.measurement.ClusterSelection;
 import io.lumeo.benchmarks.mounted.MountedVolumeBenchmark;
+import io.lumeo.benchmarks.overload.OverloadBenchmark;
 import io.lumeo.benchmarks.report.BenchmarkReport;
 import io.lumeo.benchmarks.s3.S3Benchmark;
 import io.lumeo.benchmarks.scale.ScaleBenchmark;
@@ -52,6 +54,8 @@ public final class BenchmarkMain {
           new Chapter("A datanode's store", List.of("store")),
           new Chapter("The cluster, compared with Ceph and HDFS", List.of("cluster-volumes")),
           new Chapter("Cluster operations and failures", List.of("cluster-operations")),
+          new Chapter("An overloaded cluster", List.of("cluster-overload")),
+          new Chapter("Fairness between volumes, compared with Ceph", List.of("cluster-fairness")),
           new Chapter("S3, compared with MinIO and SeaweedFS", List.of("cluster-s3")),
           new Chapter("Files, compared with HDFS and MooseFS", List.of("cluster-files")),
           new Chapter("Listing files, compared with HDFS and MooseFS", List.of("cluster-listing")),
@@ -87,6 +91,8 @@ public final class BenchmarkMain {
                   Stream.of(
                       "cluster-volumes",
                       "cluster-operations",
+                      "cluster-overload",
+                      "cluster-fairness",
                       "cluster-s3",
                       "cluster-files",
                       "cluster-listing",
@@ -152,6 +158,8 @@ public final class BenchmarkMain {
       case "store" -> StoreBenchmark.run(scratch);
       case "cluster-volumes" -> new ClusterBenchmark(root, scratch).throughput();
       case "cluster-operations" -> new ClusterBenchmark(root, scratch).operations();
+      case "cluster-overload" -> OverloadBenchmark.run(root);
+      case "cluster-fairness" -> FairnessBenchmark.run(root);
       case "cluster-s3" -> S3Benchmark.run(root, scratch);
       case "cluster-files" -> new FilesBenchmark(root, scratch).transfers();
       case "cluster-listing" -> new FilesBenchmark(root, scratch).listing();
@@ -173,7 +181,7 @@ public final class BenchmarkMain {
           throw new IllegalArgumentException(
               ("no part '%s'; there are peers, flushes, mounted, store, erasure, reads, trees, snapshots, open, process, metadata, server, scale,"
                       + " cluster with its parts cluster-volumes, cluster-operations, cluster-s3,"
-                      + " cluster-files and cluster-listing, and"
+                      + " cluster-overload, cluster-fairness, cluster-files and cluster-listing, and"
                       + " hosts with its parts digest, doctor, agent, ssh, transfer")
                   .formatted(name));
     };

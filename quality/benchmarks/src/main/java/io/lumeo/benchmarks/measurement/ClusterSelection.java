@@ -27,8 +27,13 @@ public final class ClusterSelection<R extends BenchmarkCase> implements Closeabl
   /// Whether the results belong in the report: Lumeo and a peer run all cases.
   public static boolean isPublishable() {
     return System.getProperty("cases") == null
-        && isSelected("systems", "lumeo")
+        && includes("lumeo")
         && !"lumeo".equals(System.getProperty("systems"));
+  }
+
+  /// Whether a system, such as `ceph`, takes part.
+  public static boolean includes(String system) {
+    return isSelected("systems", system);
   }
 
   /// Returns the selected cases.
@@ -38,7 +43,7 @@ public final class ClusterSelection<R extends BenchmarkCase> implements Closeabl
 
   /// Adds a cluster if it is selected. Lumeo comes first.
   public void add(String system, Factory<R> factory) throws IOException {
-    if (isSelected("systems", system)) {
+    if (includes(system)) {
       targets.add(factory.create(Files.createDirectory(directory.resolve(system))));
     }
   }
