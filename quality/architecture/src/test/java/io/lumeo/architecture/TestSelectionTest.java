@@ -12,7 +12,8 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/// Verifies that `./dev check --change` selects the affected tests and skips none silently.
+/// Verifies that `./dev check --change` selects the affected tests and skips none silently, and
+/// that the parts of the nightly check cover all tests.
 class TestSelectionTest {
   private static final String COMPATIBILITY = "quality/compatibility";
   private static final Pattern MODULE = Pattern.compile("<module>(.+)</module>");
@@ -51,6 +52,32 @@ class TestSelectionTest {
       }
     }
     assertThat(page.substring(page.indexOf("## Which check runs what"))).contains(nightly);
+  }
+
+  @Test
+  void everyTestBelongsToExactlyOneNightlyPart() throws IOException {
+    var classes = new ArrayList<String>();
+    for (var module : modules()) {
+      testsOf(module)
+          .forEach(
+              test -> classes.add(test.toString().replaceAll(".*/src/test/java/|\\.java$", "")));
+    }
+    assertThat(nightlyPartsColumn(1))
+        .doesNotHaveDuplicates()
+        .containsExactlyInAnyOrderElementsOf(classes);
+  }
+
+  @Test
+  void everyNightlyPartIsScheduledAndDocumented() throws IOException {
+    var parts = new TreeSet<>(nightlyPartsColumn(0));
+    var workflow = ProductionCode.ROOT.resolve(".github/workflows/nightly.yaml");
+    assertThat(matches(Pattern.compile("(?m)^ +- ([a-z-]+)$"), workflow))
+        .containsExactlyInAnyOrderElementsOf(parts);
+    assertThat(
+            matches(
+                Pattern.compile("(?m)^\\| `([a-z-]+)` \\|"),
+                ProductionCode.ROOT.resolve("CONTRIBUTING.md")))
+        .containsExactlyInAnyOrderElementsOf(parts);
   }
 
   @Test
@@ -99,6 +126,17 @@ class TestSelectionTest {
         .contains("module base/block", "module app/console")
         .containsAll(testsOf(COMPATIBILITY).stream().map(test -> "test " + nameOf(test)).toList())
         .isEqualTo(affectedBy("pom.xml"));
+  }
+
+  private static List<String> nightlyPartsColumn(int index) {
+    return ExternalTool.of(
+            List.of(ProductionCode.ROOT.resolve("quality/check/nightly-parts").toString()))
+        .run()
+        .expectSuccess()
+        .stdout()
+        .lines()
+        .map(line -> line.split(" ", -1)[index])
+        .toList();
   }
 
   private static List<String> affectedBy(String file) {

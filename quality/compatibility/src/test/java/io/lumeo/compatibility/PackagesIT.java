@@ -123,11 +123,12 @@ class PackagesIT {
 
   @Nightly
   @Test
-  void theCiWorkflowPassesActionlint() {
+  void theWorkflowsPassActionlint() {
     var fetch = ExternalTool.of(List.of(ROOT.resolve("quality/rig/fetch-tools").toString()));
     var actionlint =
         ExternalTool.of(List.of(fetch.run("actionlint").expectSuccess().stdout().strip()));
     actionlint.run(ROOT.resolve(".github/workflows/ci.yaml")).expectSuccess();
+    actionlint.run(ROOT.resolve(".github/workflows/nightly.yaml")).expectSuccess();
   }
 
   /// The JVM rejects an incompatible class cache, which fails this test.

@@ -383,7 +383,7 @@ class ScriptsIT {
     assertThat(run(script, javaHome(), "check", "--change", "nowhere").expectExit(1).stderr())
         .contains("'nowhere' is not a commit");
     assertThat(run(script, javaHome(), "check", "--quick").expectExit(1).stderr())
-        .contains("check takes --change [BASE], --nightly or nothing");
+        .contains("check takes --change [BASE], --nightly [PART] or nothing");
   }
 
   @ParameterizedTest
@@ -422,6 +422,41 @@ class ScriptsIT {
   void aNightlyCheckExcludesNothing() throws IOException {
     assertThat(run(devInARepository(), javaHome(), "check", "--nightly").expectSuccess().stdout())
         .contains(" -Dnightly=true -DexcludedGroups=\n");
+  }
+
+  @Test
+  void aNightlyPartRunsOnlyItsTestsAndDoesNotCountAsAFullCheck() throws IOException {
+    var script = devInARepository();
+    program(
+        scratch.resolve("quality/check/nightly-parts"),
+        "echo one a/ATest; echo one a/BIT; echo two a/CIT");
+    commit("second");
+
+    assertThat(run(script, javaHome(), "check", "--nightly", "one").expectSuccess().stdout())
+        .contains(
+            " -Dnightly=true -DexcludedGroups= ",
+            " -Dtest=NoTest,a/ATest\n",
+            " -Dit.test=NoIT,a/BIT\n");
+    assertThat(run(script, javaHome(), "check", "--nightly", "two").expectSuccess().stdout())
+        .contains(" -Dtest=NoTest\n", " -Dit.test=NoIT,a/CIT\n");
+    assertThat(run(script, javaHome(), "check", "--nightly", "three").expectExit(1).stderr())
+        .contains("no part 'three'; its parts are: one two");
+    assertThat(run(script, javaHome(), "check", "--change").expectSuccess().stdout())
+        .contains("checking everything");
+  }
+
+  @Test
+  void aReleaseThatTheCloneLacksIsReported() {
+    var build =
+        ExternalTool.of(
+            List.of(RepositoryPaths.root().resolve("quality/rig/build-release").toString()));
+    assertThat(
+            build
+                .with("LUMEO_TOOLS", scratch.toString())
+                .run("1".repeat(40))
+                .expectExit(1)
+                .stderr())
+        .contains("this clone lacks commit", "git fetch --unshallow");
   }
 
   @Test
