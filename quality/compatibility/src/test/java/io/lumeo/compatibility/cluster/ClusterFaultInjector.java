@@ -23,6 +23,10 @@ final class ClusterFaultInjector {
     ISOLATE,
     /// Drops packets between a victim and some other nodes, possibly in one direction only.
     CUT_LINKS,
+    /// Limits either the victim's link severely, or all links to 100 Mbit/s.
+    SLOW_LINKS,
+    /// Limits either the victim's disk severely, or all disks to the speed of a hard disk.
+    SLOW_DISKS,
     FULL_DISK,
     POWER_CUT
   }
@@ -119,6 +123,24 @@ final class ClusterFaultInjector {
       }
       case ISOLATE -> cut(victim, () -> true);
       case CUT_LINKS -> cut(victim, () -> random.nextInt(3) == 0);
+      case SLOW_LINKS -> {
+        if (random.nextBoolean()) {
+          victim.limitLink(2);
+        } else {
+          history.fault("all links are slow");
+          machines().forEach(machine -> machine.limitLink(100));
+        }
+        yield () -> machines().forEach(NamespaceMachines.Machine::unlimitLink);
+      }
+      case SLOW_DISKS -> {
+        if (random.nextBoolean()) {
+          victim.limitDisk(1, 10);
+        } else {
+          history.fault("all disks are slow");
+          machines().forEach(machine -> machine.limitDisk(60, 150));
+        }
+        yield () -> machines().forEach(NamespaceMachines.Machine::unlimitDisk);
+      }
       case FULL_DISK -> {
         victim.fillDisk();
         yield victim::freeDisk;
@@ -131,8 +153,12 @@ final class ClusterFaultInjector {
     };
   }
 
+  private List<NamespaceMachines.Machine> machines() {
+    return cluster.nodes().stream().map(cluster::machine).toList();
+  }
+
   private Remedy cut(NamespaceMachines.Machine victim, BooleanSupplier chosen) {
-    var machines = cluster.nodes().stream().map(cluster::machine).toList();
+    var machines = machines();
     for (var other : machines) {
       if (other != victim && chosen.getAsBoolean()) {
         victim.cutTowards(other);

@@ -38,8 +38,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Injects faults into real processes with real TCP and ext4 under load: `kill -9`, SIGSTOP,
-/// partitions, full disks and power cuts. Client operations and the contents of every snapshot
-/// replica must be linearizable per block. A [FileLoadGenerator] runs concurrently.
+/// partitions, slow links and disks, full disks and power cuts. Client operations and the contents
+/// of every snapshot replica must be linearizable per block. A [FileLoadGenerator] runs
+/// concurrently.
 ///
 /// A round injects a fault, holds it, clears it and waits for a durable write. The next round
 /// usually starts while the cluster is still recovering. A round that starts with a healthy cluster
@@ -57,7 +58,7 @@ class FaultRoundsIT {
   private static final String VOLUME = "registers";
 
   /// The intervals, in rounds, between full recoveries, cluster-wide power cuts and upgrades. At
-  /// least twelve rounds are needed to cover every kind of fault and failover.
+  /// least fourteen rounds are needed to cover every kind of fault and failover.
   private static final int WHOLE_ROUNDS = Math.clamp(ROUNDS / 3, 4, 10);
 
   private static final int BLACKOUT_ROUNDS = Math.min(25, ROUNDS);

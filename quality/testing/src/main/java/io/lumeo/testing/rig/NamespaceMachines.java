@@ -216,6 +216,7 @@ public final class NamespaceMachines implements AutoCloseable {
     run(IP, command, arguments);
   }
 
+  @SuppressWarnings("AnnotateFormatMethod") // the annotation is not a dependency
   private static void run(ExternalTool tool, String command, Object... arguments) {
     tool.run((Object[]) command.formatted(arguments).split(" ")).expectSuccess();
   }
