@@ -9,5 +9,6 @@ module io.lumeo.cluster.protocol {
 
   exports io.lumeo.cluster.protocol;
   exports io.lumeo.cluster.protocol.files;
+  exports io.lumeo.cluster.protocol.flow;
   exports io.lumeo.cluster.protocol.status;
 }

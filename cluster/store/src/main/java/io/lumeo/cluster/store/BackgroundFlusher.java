@@ -7,14 +7,15 @@ import java.util.concurrent.Executor;
 final class BackgroundFlusher {
   private static final long STEP_BYTES = 16L << 20;
 
-  private final ExtentStoreFile file;
+  private final GroupCommitter.Action flushFile;
   private final Executor background;
   private final ExtentStoreHealth health;
   private long unflushedBytes;
   private boolean running;
 
-  BackgroundFlusher(ExtentStoreFile file, Executor background, ExtentStoreHealth health) {
-    this.file = file;
+  BackgroundFlusher(
+      GroupCommitter.Action flushFile, Executor background, ExtentStoreHealth health) {
+    this.flushFile = flushFile;
     this.background = background;
     this.health = health;
   }
@@ -31,7 +32,7 @@ final class BackgroundFlusher {
     synchronized (this) {
       unflushedBytes = 0;
     }
-    file.flush();
+    flushFile.run();
   }
 
   private void flushInBackground() {

@@ -13,6 +13,7 @@ final class Checkpointer {
   private final ExtentStoreFileSet files;
   private final ExtentStoreFileLabel label;
   private final RecentBlockTracker recent;
+  private final WritebackThrottle writeback;
   private final Executor background;
   private final ExtentStoreHealth health;
   private final ReentrantLock running = new ReentrantLock();
@@ -23,11 +24,13 @@ final class Checkpointer {
       ExtentStoreFileSet files,
       ExtentStoreFileLabel label,
       RecentBlockTracker recent,
+      WritebackThrottle writeback,
       Executor background,
       ExtentStoreHealth health) {
     this.files = files;
     this.label = label;
     this.recent = recent;
+    this.writeback = writeback;
     this.background = background;
     this.health = health;
     this.requested = new CheckpointPosition(0, label.position());
@@ -62,7 +65,7 @@ final class Checkpointer {
       health.requireServing(); // after a failed flush, another might succeed without the lost pages
       var mark = requested;
       if (!mark.equals(done)) {
-        complete(files, label.withPosition(mark.position()));
+        writeback.measure(() -> complete(files, label.withPosition(mark.position())));
         recent.expireUpTo(mark.batch());
         done = mark;
       }

@@ -63,7 +63,8 @@ record ExtentStoreFormat(long capacityBytes, ExtentGeometry geometry, long logBy
             files,
             label,
             Runnable::run,
-            new ExtentStoreHealth(files.get(ExtentStoreFileType.LOG).name()));
+            new ExtentStoreHealth(files.get(ExtentStoreFileType.LOG).name()),
+            System::nanoTime);
     ThinPool.format(
         new JournaledDevice(journal, ExtentStoreFileType.METADATA),
         new JournaledDevice(journal, ExtentStoreFileType.DATA),

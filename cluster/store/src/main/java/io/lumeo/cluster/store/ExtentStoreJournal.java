@@ -6,6 +6,7 @@ import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 
 /// Write-ahead logging for the files of a store: the writes between two calls of [#seal] survive a
 /// crash atomically.
@@ -39,6 +40,7 @@ final class ExtentStoreJournal {
   private final RecentBlockTracker recent;
   private final Checkpointer checkpointer;
   private final BackgroundFlusher writeBehind;
+  private final WritebackThrottle writeback;
   private final RedoRecordBuffer records = new RedoRecordBuffer();
   private final AtomicLong freedBytes = new AtomicLong();
   private volatile ActiveBatches batches = new ActiveBatches(new JournalBatch(1), NONE);
@@ -50,19 +52,26 @@ final class ExtentStoreJournal {
       ExtentStoreFileSet files,
       ExtentStoreFileLabel label,
       Executor background,
-      ExtentStoreHealth health) {
+      ExtentStoreHealth health,
+      LongSupplier clock) {
     this.files = files;
     this.label = label;
     this.blockBytes = label.geometry().blockBytes();
     this.log = new WriteAheadLog(files.get(ExtentStoreFileType.LOG), label);
     this.recent = new RecentBlockTracker(files.get(ExtentStoreFileType.DATA), blockBytes);
+    this.writeback = new WritebackThrottle(files, background, health, clock);
     this.writeBehind =
-        new BackgroundFlusher(files.get(ExtentStoreFileType.DATA), background, health);
-    this.checkpointer = new Checkpointer(files, label, recent, background, health);
+        new BackgroundFlusher(
+            () -> writeback.measure(file(ExtentStoreFileType.DATA)::flush), background, health);
+    this.checkpointer = new Checkpointer(files, label, recent, writeback, background, health);
   }
 
   ExtentStoreFile file(ExtentStoreFileType part) {
     return files.get(part);
+  }
+
+  WritebackThrottle writeback() {
+    return writeback;
   }
 
   void read(ExtentStoreFileType part, long offset, MemorySegment target) throws IOException {
@@ -84,6 +93,7 @@ final class ExtentStoreJournal {
   /// The range must be allocated in the file system, because the write cannot be rejected later.
   void write(ExtentStoreFileType part, long offset, MemorySegment source) throws IOException {
     batches.open().write(part, offset, source, this::read);
+    writeback.onDirtied(part, offset, source.byteSize());
   }
 
   /// Writes whole pages of one data block. A large write to a block that is new in this batch
@@ -91,11 +101,16 @@ final class ExtentStoreJournal {
   void writeData(long offset, MemorySegment pages) throws IOException {
     if (pages.byteSize() >= blockBytes / 4
         && batches.open().mayBypass(offset / blockBytes, offset, pages.byteSize())) {
-      file(ExtentStoreFileType.DATA).write(offset, pages);
+      writeInPlace(offset, pages);
       recordBypass(pages.byteSize());
     } else {
       write(ExtentStoreFileType.DATA, offset, pages);
     }
+  }
+
+  private void writeInPlace(long offset, MemorySegment pages) throws IOException {
+    file(ExtentStoreFileType.DATA).write(offset, pages);
+    writeback.onDirtied(ExtentStoreFileType.DATA, offset, pages.byteSize());
   }
 
   private void recordBypass(long lengthBytes) {
@@ -132,7 +147,7 @@ final class ExtentStoreJournal {
   /// False if it had to go through the log.
   private boolean fillInPlace(long block, MemorySegment content) throws IOException {
     if (recent.markAllocated(block, batches.open().number)) {
-      file(ExtentStoreFileType.DATA).write(block * blockBytes, content);
+      writeInPlace(block * blockBytes, content);
       batches.open().markFilledInPlace(block);
       return true;
     }

@@ -49,6 +49,9 @@ final class GroupCommitter {
 
   /// Runs a change of at most one data block. Unless it is refused, its failure stops the store.
   void change(Action change) throws IOException {
+    if (journal.writeback().isRoundDue()) {
+      journal.writeback().beginRound(this::flush);
+    }
     if (journal.isBatchFull(pool.uncommittedMetadataBytes())) {
       flush();
     }

@@ -16,6 +16,7 @@ import java.util.BitSet;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /// An extent store that keeps replicas as thin devices of a pool, with a checksum per 4 KiB and a
@@ -106,7 +107,10 @@ public final class JournaledExtentStore implements ExtentStore {
       ExtentStoreDirectory directory, ExtentStoreFormat format) throws IOException {
     directory.openFiles(format);
     return new JournaledExtentStore(
-        directory, format, Thread.ofPlatform().name("store-background").daemon()::start);
+        directory,
+        format,
+        Thread.ofPlatform().name("store-background").daemon()::start,
+        System::nanoTime);
   }
 
   private static JournaledExtentStore openFilesOrQuarantine(
@@ -125,15 +129,17 @@ public final class JournaledExtentStore implements ExtentStore {
     }
   }
 
-  /// @param background runs checkpoints, and flushes of streams
-  JournaledExtentStore(ExtentStoreFileSet files, ExtentStoreFormat format, Executor background)
+  /// @param background runs checkpoints and writeback
+  /// @param clock monotonic nanoseconds
+  JournaledExtentStore(
+      ExtentStoreFileSet files, ExtentStoreFormat format, Executor background, LongSupplier clock)
       throws IOException {
     this.geometry = format.geometry();
     this.files = files;
     this.blockBytes = geometry.blockBytes();
     this.health = new ExtentStoreHealth(files.get(ExtentStoreFileType.DATA).name());
     this.journal =
-        new ExtentStoreJournal(files, WalReplayer.run(files, geometry), background, health);
+        new ExtentStoreJournal(files, WalReplayer.run(files, geometry), background, health, clock);
     this.pool =
         ThinPool.open(
             checkedMetadata(),

@@ -15,6 +15,7 @@ import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 
 /// The files of a small store on disks that can crash.
 final class SimulatedStoreFiles implements ExtentStoreFileSet {
@@ -52,7 +53,11 @@ final class SimulatedStoreFiles implements ExtentStoreFileSet {
   }
 
   JournaledExtentStore open(Executor executor) throws IOException {
-    return new JournaledExtentStore(this, format, executor);
+    return open(executor, () -> 0);
+  }
+
+  JournaledExtentStore open(Executor executor, LongSupplier clock) throws IOException {
+    return new JournaledExtentStore(this, format, executor, clock);
   }
 
   void runBackground() {

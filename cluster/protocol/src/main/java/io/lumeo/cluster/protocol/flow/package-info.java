@@ -1,0 +1,2 @@
+/// Flow control: limits on outstanding work that adapt to the speed of a disk or link.
+package io.lumeo.cluster.protocol.flow;
