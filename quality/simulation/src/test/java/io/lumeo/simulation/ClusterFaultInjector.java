@@ -12,6 +12,7 @@ import io.lumeo.cluster.protocol.GatewayRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.RpcHandler;
+import io.lumeo.testing.SimulatedPort;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -38,6 +39,8 @@ final class ClusterFaultInjector {
     SPLIT,
     TAKEOVER,
     BAD_MESSAGES,
+    SLOW_LINK,
+    SLOW_DISK,
     ELECTION,
     CLOCK_JUMP,
     FILL_DISK,
@@ -142,8 +145,10 @@ final class ClusterFaultInjector {
     stopped = true;
     ambushes.clear();
     cluster.network.heal();
+    cluster.network.removePorts();
     setFaultRate(0);
     for (var name : cluster.names()) {
+      cluster.loop(name).limitDisk(Duration.ZERO);
       cluster.resume(name);
       var stores = cluster.stores(name);
       for (int i = 0; i < stores.size(); i++) {
@@ -216,6 +221,17 @@ final class ClusterFaultInjector {
       case BAD_MESSAGES -> {
         setFaultRate(pick(List.of(0.01, 0.03, 0.1, 0.2)));
         after(randomDuration(), () -> setFaultRate(0));
+      }
+      case SLOW_LINK -> {
+        cluster.network.connect(
+            List.of(victim),
+            SimulatedPort.withBandwidth(
+                (1L + random.nextInt(50)) * cluster.shape.geometry().blockBytes()));
+        after(randomDuration(), cluster.network::removePorts);
+      }
+      case SLOW_DISK -> {
+        cluster.loop(datanode).limitDisk(Duration.ofMillis(1 + random.nextInt(300)));
+        after(randomDuration(), () -> cluster.loop(datanode).limitDisk(Duration.ZERO));
       }
       case ELECTION -> cluster.log.depose();
       case CLOCK_JUMP -> cluster.loop(victim).jump(Duration.ofSeconds(random.nextInt(-9999, 9999)));

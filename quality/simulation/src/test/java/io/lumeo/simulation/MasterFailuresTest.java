@@ -183,7 +183,7 @@ class MasterFailuresTest {
                 .master(leader)
                 .handle(
                     new PeerIdentity(PeerIdentity.Role.GATEWAY, "gateway-2"),
-                    new MasterRequest.RenewLeases(status, List.of())))
+                    new MasterRequest.RenewLeases(status, List.of(), List.of())))
         .isCompleted();
   }
 }

@@ -18,6 +18,8 @@ public final class SimulatedEventLoop implements EventLoop {
   private final ArrayDeque<Runnable> held = new ArrayDeque<>();
   private final double rate;
   private Duration clockError = Duration.ZERO;
+  private long diskCallNanos;
+  private long diskFreeNanos;
   private boolean paused;
   private boolean dead;
 
@@ -49,6 +51,13 @@ public final class SimulatedEventLoop implements EventLoop {
   public void resume() {
     paused = false;
     clock.schedule(Duration.ZERO, this::drain);
+  }
+
+  /// Simulates a disk that serves one blocking task at a time, each for so long. Zero lifts the
+  /// limit.
+  public void limitDisk(Duration perCall) {
+    diskCallNanos = perCall.toNanos();
+    diskFreeNanos = nanos();
   }
 
   /// Shifts this process's wall clock.
@@ -99,8 +108,9 @@ public final class SimulatedEventLoop implements EventLoop {
   @Override
   public <T> CompletableFuture<T> runBlocking(Callable<T> task) {
     var result = new CompletableFuture<T>();
+    diskFreeNanos = Math.max(diskFreeNanos, nanos()) + diskCallNanos;
     schedule(
-        diskTime(),
+        diskTime().plusNanos(diskFreeNanos - nanos()),
         () -> {
           try {
             var value = task.call();

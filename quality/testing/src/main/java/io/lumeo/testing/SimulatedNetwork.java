@@ -2,10 +2,12 @@ package io.lumeo.testing;
 
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.RpcHandler;
 import io.lumeo.cluster.protocol.RpcTransport;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -13,18 +15,27 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 
-/// A network between [SimulatedEventLoop]s that can cut links in one direction, and lose, delay,
-/// repeat and reorder messages. Not thread-safe.
+/// A network between [SimulatedEventLoop]s that can cut links in one direction, limit their
+/// bandwidth, and lose, delay, repeat and reorder messages. Not thread-safe.
 public final class SimulatedNetwork {
   private record Listener(SimulatedEventLoop loop, RpcHandler service) {}
+
+  /// One direction of a connection.
+  private record Connection(String from, String to, boolean bulk) {
+    Connection reversed() {
+      return new Connection(to, from, bulk);
+    }
+  }
 
   private final SimulatedClock clock;
   private final Random random;
   private final Map<String, Listener> listeners = new HashMap<>();
   private final Set<List<String>> cuts = new HashSet<>();
-  private final Map<List<String>, Long> lastArrival = new HashMap<>();
+  private final Map<Connection, Long> lastArrival = new HashMap<>();
+  private final Map<String, SimulatedPort> ports = new HashMap<>();
+  private final SimulatedPort unlimited = SimulatedPort.withBandwidth(Long.MAX_VALUE);
   private double faultRate;
 
   public SimulatedNetwork(SimulatedClock clock, Random random) {
@@ -39,11 +50,31 @@ public final class SimulatedNetwork {
 
   /// The network as the process at `address` sees it.
   public RpcTransport from(String address, PeerIdentity peer, SimulatedEventLoop loop) {
+    return transport(address, peer, loop, false);
+  }
+
+  /// Connects the processes of one machine through a port. Messages among them do not pass it.
+  public void connect(Collection<String> addresses, SimulatedPort port) {
+    addresses.forEach(address -> ports.put(address, port));
+  }
+
+  /// Removes the limits of all ports.
+  public void removePorts() {
+    ports.clear();
+  }
+
+  private RpcTransport transport(
+      String address, PeerIdentity peer, SimulatedEventLoop loop, boolean bulk) {
     return new RpcTransport() {
+      @Override
+      public RpcTransport bulk() {
+        return transport(address, peer, loop, true);
+      }
+
       @Override
       public <R extends Record> CompletableFuture<R> call(
           String to, ClusterRequest<R> request, Duration timeout) {
-        return send(address, peer, loop, to, request, timeout);
+        return send(new Connection(address, to, bulk), peer, loop, request, timeout);
       }
     };
   }
@@ -70,19 +101,19 @@ public final class SimulatedNetwork {
 
   @SuppressWarnings("unchecked") // a service answers a request with its type of reply
   private <R extends Record> CompletableFuture<R> send(
-      String from,
+      Connection connection,
       PeerIdentity peer,
       SimulatedEventLoop loop,
-      String to,
       ClusterRequest<R> request,
       Duration timeout) {
+    var to = connection.to();
     var result = new CompletableFuture<R>();
     var timer = loop.schedule(timeout, () -> result.completeExceptionally(unreachable(to)));
-    Consumer<Runnable> reply =
-        completion ->
+    BiConsumer<Long, Runnable> reply =
+        (bytes, completion) ->
             transmit(
-                to,
-                from,
+                connection.reversed(),
+                bytes,
                 () ->
                     loop.execute(() -> {
                       timer.cancel();
@@ -90,11 +121,11 @@ public final class SimulatedNetwork {
                     }));
     var listener = listeners.get(to);
     transmit(
-        from,
-        to,
+        connection,
+        payloadBytes(request),
         () -> {
           if (listener == null || listener.loop().isDead()) {
-            reply.accept(() -> result.completeExceptionally(unreachable(to)));
+            reply.accept(0L, () -> result.completeExceptionally(unreachable(to)));
             return;
           }
           listener
@@ -104,15 +135,38 @@ public final class SimulatedNetwork {
                       .loop()
                       .onComplete(
                           listener.service().handle(peer, request),
-                          value -> reply.accept(() -> result.complete((R) value)),
-                          failure -> reply.accept(() -> result.completeExceptionally(failure))));
+                          value ->
+                              reply.accept(payloadBytes(value), () -> result.complete((R) value)),
+                          failure ->
+                              reply.accept(0L, () -> result.completeExceptionally(failure))));
         });
     return result;
   }
 
-  private void transmit(String from, String to, Runnable arrival) {
-    if (isCut(from, to) || faulty()) {
+  private static long payloadBytes(Object message) {
+    return switch (message) {
+      case DatanodeRequest.Write write -> write.data().byteSize();
+      case DatanodeRequest.DataReply(var bytes) -> bytes.byteSize();
+      case DatanodeRequest.Echo(var payload) -> payload.byteSize();
+      default -> 0;
+    };
+  }
+
+  private void transmit(Connection connection, long bytes, Runnable arrival) {
+    if (isCut(connection.from(), connection.to()) || faulty()) {
       return;
+    }
+    var source = ports.getOrDefault(connection.from(), unlimited);
+    var target = ports.getOrDefault(connection.to(), unlimited);
+    long passedNanos = clock.nanos();
+    if (!source.equals(target)) {
+      if (source.drops(bytes) || target.drops(bytes)) {
+        return;
+      }
+      passedNanos =
+          Math.max(
+              source.send(clock.nanos(), bytes, connection.bulk()),
+              target.receive(clock.nanos(), bytes, connection.bulk()));
     }
     if (faulty()) {
       clock.schedule(late(), arrival);
@@ -121,8 +175,7 @@ public final class SimulatedNetwork {
       clock.schedule(late(), arrival);
     } else {
       long at =
-          lastArrival.merge(
-              List.of(from, to), clock.nanos() + 20_000 + random.nextInt(500_000), Math::max);
+          lastArrival.merge(connection, passedNanos + 20_000 + random.nextInt(500_000), Math::max);
       clock.schedule(Duration.ofNanos(at - clock.nanos()), arrival);
     }
   }

@@ -41,6 +41,7 @@ final class AsyncDisk {
   private final Datanode.Disk disk;
   private final AsyncTaskQueue readers;
   private final AsyncTaskQueue writers;
+  private final DiskActivityTracker activity;
   private final Consumer<AsyncDisk> onFailure;
   private final CompletableFuture<Ack> drained = new CompletableFuture<>();
   private final TreeMap<Long, CompletableFuture<?>> calls = new TreeMap<>();
@@ -73,6 +74,7 @@ final class AsyncDisk {
     this.disk = disk;
     this.readers = new AsyncTaskQueue(loop, settings.readThreads());
     this.writers = new AsyncTaskQueue(loop, settings.maxConcurrentWrites());
+    this.activity = new DiskActivityTracker(settings);
     this.onFailure = onFailure;
   }
 
@@ -102,6 +104,10 @@ final class AsyncDisk {
     return new DatanodeStatus.DiskStatus(name(), isPerformance(), usableBytes, usedBytes, failure);
   }
 
+  DiskActivityTracker activity() {
+    return activity;
+  }
+
   Datanode.DiskTimes times() {
     return new Datanode.DiskTimes(
         callCount,
@@ -113,7 +119,11 @@ final class AsyncDisk {
   }
 
   <T> CompletableFuture<T> read(StoreCall<T> call) {
-    return readers.submit(() -> run(call));
+    return read(AsyncTaskQueue.NO_VOLUME, call);
+  }
+
+  <T> CompletableFuture<T> read(long volume, StoreCall<T> call) {
+    return readers.submit(volume, () -> run(call));
   }
 
   /// Reads on the loop if the store can do so without blocking, which saves two thread handoffs.
@@ -128,15 +138,17 @@ final class AsyncDisk {
   }
 
   /// Runs a change. Any [#flush()] called after it completes makes it durable.
-  <T> CompletableFuture<T> change(StoreCall<T> call) {
-    return writers.submit(() -> run(call).whenComplete((_, _) -> changes++));
+  <T> CompletableFuture<T> change(long volume, StoreCall<T> call) {
+    return writers.submit(volume, () -> run(call).whenComplete((_, _) -> changes++));
   }
 
   CompletableFuture<Ack> apply(StoreAction action) {
-    return change(store -> {
-      action.run(store);
-      return Ack.OK;
-    });
+    return change(
+        AsyncTaskQueue.NO_VOLUME,
+        store -> {
+          action.run(store);
+          return Ack.OK;
+        });
   }
 
   CompletableFuture<Ack> applyDurably(StoreAction action) {
@@ -192,8 +204,13 @@ final class AsyncDisk {
         isOnline() ? loop.runBlocking(() -> flushStore(disk.store())) : FutureCombinators.done());
   }
 
-  /// Takes the disk offline and fails all pending calls if one hangs. Called on each heartbeat.
-  void checkStalled() {
+  void onHeartbeat() {
+    activity.onHeartbeat();
+    checkStalled();
+  }
+
+  /// Takes the disk offline and fails all pending calls if one hangs.
+  private void checkStalled() {
     long oldest = calls.isEmpty() ? 0 : calls.firstKey();
     stalledBeats = oldest != 0 && oldest == oldestCall ? stalledBeats + 1 : 0;
     oldestCall = oldest;

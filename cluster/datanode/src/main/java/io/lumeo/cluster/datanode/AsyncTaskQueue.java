@@ -2,13 +2,21 @@ package io.lumeo.cluster.datanode;
 
 import io.lumeo.cluster.protocol.EventLoop;
 import java.util.ArrayDeque;
+import java.util.LinkedHashMap;
+import java.util.Queue;
+import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 
-/// A FIFO queue of asynchronous steps with a concurrency limit.
+/// A queue of asynchronous steps with a concurrency limit. Volumes take turns, and the steps of one
+/// volume begin in order.
 final class AsyncTaskQueue {
+  /// The key of steps that belong to no volume.
+  static final long NO_VOLUME = 0;
+
   private final EventLoop loop;
   private final int limit;
-  private final ArrayDeque<Runnable> waiting = new ArrayDeque<>(0);
+  private final SequencedMap<Long, Queue<Runnable>> waiting = new LinkedHashMap<>(0);
+  private int waitingSteps;
   private int running;
   private boolean admitting;
   private long admitted;
@@ -22,19 +30,26 @@ final class AsyncTaskQueue {
 
   /// Starts `step` when a slot is free. The step holds the slot until it completes.
   <T> CompletableFuture<T> submit(FutureCombinators.AsyncSupplier<T> step) {
+    return submit(NO_VOLUME, step);
+  }
+
+  <T> CompletableFuture<T> submit(long volume, FutureCombinators.AsyncSupplier<T> step) {
     var result = new CompletableFuture<T>();
     updateWaitTime();
-    waiting.add(() ->
-        loop.onComplete(
-            FutureCombinators.begin(step),
-            value -> {
-              result.complete(value);
-              release();
-            },
-            failure -> {
-              result.completeExceptionally(failure);
-              release();
-            }));
+    waitingSteps++;
+    waiting
+        .computeIfAbsent(volume, _ -> new ArrayDeque<>(1))
+        .add(() ->
+            loop.onComplete(
+                FutureCombinators.begin(step),
+                value -> {
+                  result.complete(value);
+                  release();
+                },
+                failure -> {
+                  result.completeExceptionally(failure);
+                  release();
+                }));
     admit();
     return result;
   }
@@ -56,7 +71,7 @@ final class AsyncTaskQueue {
   /// Called before the queue changes.
   private void updateWaitTime() {
     long now = loop.nanos();
-    waitedNanos += waiting.size() * (now - changedNanos);
+    waitedNanos += waitingSteps * (now - changedNanos);
     changedNanos = now;
   }
 
@@ -72,9 +87,19 @@ final class AsyncTaskQueue {
         running++;
         admitted++;
         updateWaitTime();
-        waiting.remove().run();
+        takeNext().run();
       }
       admitting = false;
     }
+  }
+
+  private Runnable takeNext() {
+    var first = waiting.pollFirstEntry();
+    var step = first.getValue().remove();
+    if (!first.getValue().isEmpty()) {
+      waiting.put(first.getKey(), first.getValue());
+    }
+    waitingSteps--;
+    return step;
   }
 }

@@ -137,6 +137,7 @@ public final class Datanode implements RpcHandler {
   private final Settings settings;
   private final DatanodeRollbackMarkerStore markers;
   private final ReplicaTable table;
+  private final BackgroundIoThrottle background;
   private final ReplicaScrubber scrubber;
   private final ReplicaReadHandler readHandler;
   private final ReplicaCommandHandler commandHandler;
@@ -176,7 +177,8 @@ public final class Datanode implements RpcHandler {
     this.settings = settings;
     var geometry = settings.geometry();
     table = new ReplicaTable(loop, settings, disks);
-    scrubber = new ReplicaScrubber(loop, geometry, table);
+    background = new BackgroundIoThrottle(loop, geometry, settings.timings());
+    scrubber = new ReplicaScrubber(loop, geometry, table, background);
     readHandler = new ReplicaReadHandler(loop, geometry, table, scrubber);
     var counts = new ReplicaBlockCounter(loop, table);
     var reservations = new ThickSpaceReserver(geometry, table, counts);
@@ -192,7 +194,15 @@ public final class Datanode implements RpcHandler {
     var limit = new AsyncRateLimiter(loop);
     var resyncContext =
         new ResyncRound.Context(
-            loop, network, settings, table, mover, reservations, limit, syncedBytes);
+            loop,
+            network.bulk(),
+            settings,
+            table,
+            mover,
+            reservations,
+            limit,
+            background,
+            syncedBytes);
     resyncHandler = new ResyncHandler(resyncContext);
     fragments = new ErasureFragmentHandler(resyncContext);
     tierMigrator = new TierMigrator(loop, geometry, table, placement, mover, scrubber);
@@ -207,7 +217,7 @@ public final class Datanode implements RpcHandler {
     loop.execute(() -> {
       reporter.newIncarnation();
       var heartbeat = settings.timings().heartbeat();
-      schedulePeriodic(heartbeat, heartbeat, () -> table.disks().forEach(AsyncDisk::checkStalled));
+      schedulePeriodic(heartbeat, heartbeat, () -> table.disks().forEach(AsyncDisk::onHeartbeat));
       loop.onComplete(ReplicaLoader.load(table, settings.geometry()), _ -> serve(), loop::fatal);
     });
   }
@@ -353,6 +363,12 @@ public final class Datanode implements RpcHandler {
         checkRange(read.offset(), read.lengthBytes());
         yield withMetrics(() -> readHandler.read(read), read.lengthBytes(), 0);
       }
+      case DatanodeRequest.GetDiskActivity(var pid) ->
+          completedFuture(
+              new DatanodeRequest.DiskActivity(
+                  table.requireComplete(pid, 0).disk().activity().operationsPerSecond()));
+      case DatanodeRequest.Echo(var payload) ->
+          completedFuture(new DatanodeRequest.DataReply(payload));
       case GetAllocation allocation -> readHandler.allocation(allocation);
       case DiffExtents difference -> readHandler.difference(difference);
       case GetChangedBlocks survey -> readHandler.changedBlocks(survey);
@@ -419,6 +435,7 @@ public final class Datanode implements RpcHandler {
 
   private <T> CompletableFuture<T> withMetrics(
       FutureCombinators.AsyncSupplier<T> request, long read, long written) throws ClusterException {
+    background.onClientRequest();
     long began = loop.nanos();
     return request
         .begin()

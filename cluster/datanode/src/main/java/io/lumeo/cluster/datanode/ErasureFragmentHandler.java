@@ -59,6 +59,7 @@ final class ErasureFragmentHandler {
             context.mover(),
             context.reservations(),
             context.limit(),
+            context.background(),
             context.copiedBytes());
     return new ResyncHandler(computing).resync(command.resync());
   }

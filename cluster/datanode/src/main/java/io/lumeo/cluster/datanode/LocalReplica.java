@@ -83,6 +83,12 @@ final class LocalReplica {
     return requireNonNull(header);
   }
 
+  /// The key of the volume that wrote the extent, for fair scheduling.
+  long volume() {
+    var label = header().label();
+    return label == null ? AsyncTaskQueue.NO_VOLUME : label.volume();
+  }
+
   /// The index of the latest applied command.
   long commandIndex() {
     return present ? header().commandIndex() : tombstone;
@@ -119,7 +125,8 @@ final class LocalReplica {
   <T> CompletableFuture<T> read(AsyncDisk.StoreCall<T> call) {
     var from = disk();
     return FutureCombinators.recover(
-        from.read(call), failure -> from.equals(disk) ? failedFuture(failure) : read(call));
+        from.read(volume(), call),
+        failure -> from.equals(disk) ? failedFuture(failure) : read(call));
   }
 
   CompletableFuture<BitSet> mappedBlocks() {

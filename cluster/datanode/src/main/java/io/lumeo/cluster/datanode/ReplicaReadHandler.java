@@ -159,7 +159,7 @@ final class ReplicaReadHandler {
               : new DataReply(MemorySegment.ofArray(bytes));
         });
     return FutureCombinators.recover(
-        read,
+        read.whenComplete((_, _) -> replica.disk().activity().onCompleted(lengthBytes)),
         Code.DAMAGED,
         damage -> {
           scrubber.verifyRange(replica, offset, lengthBytes);

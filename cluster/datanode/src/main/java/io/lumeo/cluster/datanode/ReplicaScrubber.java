@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class ReplicaScrubber {
   private static final System.Logger LOG = System.getLogger(ReplicaScrubber.class.getName());
 
-  /// The rate of the nightly scrub, 5 TiB per day. A requested scrub is not throttled.
+  /// The rate of the nightly scrub, 5 TiB per day. A requested scrub has no fixed limit.
   private static final long NIGHTLY_BYTES_PER_SECOND = 64 << 20;
 
   private static final Duration RECENT = Duration.ofHours(1);
@@ -34,6 +34,7 @@ final class ReplicaScrubber {
   private final ExtentGeometry geometry;
   private final ReplicaTable table;
   private final AsyncRateLimiter limit;
+  private final BackgroundIoThrottle background;
   private boolean running;
   private boolean stopping;
   private long checkedBytes;
@@ -41,10 +42,15 @@ final class ReplicaScrubber {
   private @Nullable Instant lastFinished;
   private long finishedNanos;
 
-  ReplicaScrubber(EventLoop loop, ExtentGeometry geometry, ReplicaTable table) {
+  ReplicaScrubber(
+      EventLoop loop,
+      ExtentGeometry geometry,
+      ReplicaTable table,
+      BackgroundIoThrottle background) {
     this.loop = loop;
     this.geometry = geometry;
     this.table = table;
+    this.background = background;
     this.limit = new AsyncRateLimiter(loop);
   }
 
@@ -171,7 +177,8 @@ final class ReplicaScrubber {
   }
 
   private CompletableFuture<Ack> scrub(LocalReplica replica, int block) {
-    return check(replica, block)
+    return background
+        .run(this, () -> check(replica, block))
         .thenCompose(intact -> {
           checkedBytes += geometry.blockBytes();
           damagedBlocks += intact ? 0 : 1;

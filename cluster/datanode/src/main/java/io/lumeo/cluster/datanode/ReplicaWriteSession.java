@@ -30,6 +30,8 @@ final class ReplicaWriteSession {
   /// The batch size limit, which bounds the latency of the first change.
   private static final long BATCH_BYTES = 2 << 20;
 
+  private static final long BATCH_NANOS = Duration.ofMillis(100).toNanos();
+
   private final Context context;
   private final LocalReplica replica;
   private final long generation;
@@ -40,6 +42,7 @@ final class ReplicaWriteSession {
   private long received;
 
   private long applied;
+  private long unflushedBytes;
   private long recountedFor;
   private long movedFor;
   private boolean queued;
@@ -100,6 +103,8 @@ final class ReplicaWriteSession {
   CompletableFuture<Ack> flush(long sequence) {
     return awaitApplied(sequence)
         .thenCompose(_ -> {
+          replica.disk().activity().onFlush(replica.volume(), unflushedBytes);
+          unflushedBytes = 0;
           replaying = false;
           return replica.flush();
         });
@@ -156,23 +161,32 @@ final class ReplicaWriteSession {
       return FutureCombinators.done();
     }
     var batch = nextBatch();
-    boolean flush = batch.stream().allMatch(ReplicaWriteSession::wantsFlush);
     var disk = replica.disk();
+    long bytes = batch.stream().mapToLong(ReplicaWriteSession::writtenBytes).sum();
+    boolean flush =
+        batch.stream().allMatch(ReplicaWriteSession::wantsFlush)
+            || disk.activity().wouldDelayOthers(replica.volume(), bytes);
     var claim = context.reservations().claim(disk, replica.header().thin(), touchedBlocks(batch));
     return claim
-        .change(store -> {
-          var outcome = apply(store, batch, claim);
-          if (flush) {
-            disk.flushNow(store);
-          }
-          return outcome;
-        })
+        .change(
+            replica.volume(),
+            store -> {
+              var outcome = apply(store, batch, claim);
+              if (flush) {
+                disk.flushNow(store);
+              }
+              return outcome;
+            })
         .thenCompose(outcome -> {
           replica.onChanged(flush);
           batch.forEach(
               change -> context.table().onChanged(replica, change.offset(), lengthBytes(change)));
           if (batch.stream().anyMatch(ReplicaWriteSession::punches)) {
             context.table().onPunched(replica);
+          }
+          for (var change : batch.subList(0, outcome.count())) {
+            disk.activity().onCompleted(writtenBytes(change));
+            unflushedBytes += writtenBytes(change);
           }
           advance(outcome.count());
           if (claim.isExceeded() && recountedFor != applied + 1) {
@@ -207,10 +221,15 @@ final class ReplicaWriteSession {
     return blocks;
   }
 
-  private static BatchResult apply(
+  /// Stops early on a slow disk, so that the gateway sees progress.
+  private BatchResult apply(
       ExtentStore store, List<Mutation> batch, ThickSpaceReserver.SpaceClaim claim)
       throws IOException {
+    long began = context.loop().nanos();
     for (int i = 0; i < batch.size(); i++) {
+      if (i > 0 && context.loop().nanos() - began > BATCH_NANOS) {
+        return new BatchResult(i, null);
+      }
       try {
         var change = batch.get(i);
         claim.consume(store, change.pid(), change.offset(), lengthBytes(change), punches(change));
@@ -281,6 +300,10 @@ final class ReplicaWriteSession {
     var refused = List.copyOf(waiting.tailMap(sequence, false).values());
     waiting.tailMap(sequence, false).clear();
     refused.forEach(waiter -> waiter.completeExceptionally(cause));
+  }
+
+  private static long writtenBytes(Mutation change) {
+    return punches(change) ? 0 : lengthBytes(change);
   }
 
   private static boolean punches(Mutation change) {

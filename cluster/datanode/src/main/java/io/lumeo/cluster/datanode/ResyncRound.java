@@ -50,6 +50,13 @@ final class ResyncRound {
   private BitSet localMapped = new BitSet();
   private BitSet sourceMapped = new BitSet();
   private CompletableFuture<ResyncProgress> pendingReply = new CompletableFuture<>();
+
+  /// Whether a writer may be waiting: in a recovery, or in the last of several rounds.
+  private boolean urgent;
+
+  /// Copied bytes that the rate limit has not seen yet.
+  private long unchargedBytes;
+
   private boolean polled;
   private boolean limited;
   private long lastPollNanos;
@@ -69,6 +76,7 @@ final class ResyncRound {
       ReplicaMover mover,
       ThickSpaceReserver reservations,
       AsyncRateLimiter limit,
+      BackgroundIoThrottle background,
       LongAdder copiedBytes) {}
 
   ResyncRound(Context context, LocalReplica replica, Resync command) {
@@ -89,6 +97,9 @@ final class ResyncRound {
   }
 
   void start() {
+    urgent =
+        command.mode() == ResyncMode.RECONCILE
+            || (command.mode() == ResyncMode.FINAL && replica.baseline != null);
     if (command.mode() == ResyncMode.RECONCILE) {
       replica.baseline = null;
     } else if (replica.baseline != null && sources.remove(replica.baseline.source())) {
@@ -202,18 +213,26 @@ final class ResyncRound {
     var worked =
         FutureCombinators.forEachSequentially(
             blocks,
-            block ->
-                copyBlock(block, first)
-                    .thenApply(done -> {
-                      remainingBytes -= blockBytes;
-                      return done;
-                    }));
+            block -> schedule(() -> copyBlock(block, first)).thenCompose(_ -> onBlockDone()));
     return FutureCombinators.recover(
         worked,
         cause -> {
           end(cause);
           throw cause;
         });
+  }
+
+  private CompletableFuture<Ack> schedule(FutureCombinators.AsyncSupplier<Ack> block) {
+    return urgent
+        ? context.background().runUrgently(this, block)
+        : context.background().run(this, block);
+  }
+
+  private CompletableFuture<Ack> onBlockDone() {
+    long bytes = Math.min(unchargedBytes, blockBytes);
+    unchargedBytes -= bytes;
+    remainingBytes -= blockBytes;
+    return limited && bytes > 0 ? context.limit().acquire(bytes) : FutureCombinators.done();
   }
 
   private CompletableFuture<Ack> copyBlock(int block, String first) throws ClusterException {
@@ -333,8 +352,8 @@ final class ResyncRound {
     }
     copiedBytes += blockBytes;
     context.copiedBytes().add(blockBytes);
-    var permit = limited ? context.limit().acquire(blockBytes) : FutureCombinators.done();
-    return change(block, () -> store(block, bytes)).thenCompose(_ -> permit);
+    unchargedBytes += blockBytes;
+    return change(block, () -> store(block, bytes));
   }
 
   private CompletableFuture<Ack> punch(int block) {
@@ -374,6 +393,7 @@ final class ResyncRound {
         .begin()
         .whenComplete((_, _) -> {
           replica.onChanged(false);
+          replica.disk().activity().onCompleted(blockBytes);
           context.table().onChanged(replica, offset(block), blockBytes);
         });
   }

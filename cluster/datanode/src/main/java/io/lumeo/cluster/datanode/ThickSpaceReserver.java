@@ -51,11 +51,13 @@ final class ThickSpaceReserver {
   CompletableFuture<Ack> changeBlock(
       AsyncDisk disk, boolean thin, long pid, long offset, AsyncDisk.StoreAction action) {
     var claim = claim(disk, thin, 1);
-    return claim.change(store -> {
-      claim.consume(store, pid, offset, geometry.blockBytes(), false);
-      action.run(store);
-      return Ack.OK;
-    });
+    return claim.change(
+        AsyncTaskQueue.NO_VOLUME,
+        store -> {
+          claim.consume(store, pid, offset, geometry.blockBytes(), false);
+          action.run(store);
+          return Ack.OK;
+        });
   }
 
   /// Recounts blocks. Until then, new data of thick replicas counts as both used and reserved.
@@ -84,8 +86,9 @@ final class ThickSpaceReserver {
     }
 
     /// Runs the call and releases the claim. Called once.
-    <T> CompletableFuture<T> change(AsyncDisk.StoreCall<T> call) {
-      return disk.change(call).whenComplete((_, _) -> table.usage(disk).claimedBlocks -= blocks);
+    <T> CompletableFuture<T> change(long volume, AsyncDisk.StoreCall<T> call) {
+      return disk.change(volume, call)
+          .whenComplete((_, _) -> table.usage(disk).claimedBlocks -= blocks);
     }
 
     /// Called within the store call before each change. Reads mappings only when space is low.

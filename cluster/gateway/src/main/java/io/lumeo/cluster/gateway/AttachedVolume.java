@@ -16,6 +16,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -31,9 +32,6 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe.
 public final class AttachedVolume {
   private static final System.Logger LOG = System.getLogger(AttachedVolume.class.getName());
-
-  /// The maximum payload of a message: 1 MiB with 256 KiB blocks.
-  static final int MESSAGE_BLOCKS = 4;
 
   private final GatewayContext context;
   private final GatewayLease lease;
@@ -99,7 +97,7 @@ public final class AttachedVolume {
 
   /// Reads a range into a heap segment, which the caller must not modify.
   public CompletableFuture<MemorySegment> read(long offset, int lengthBytes) {
-    return runInRange(offset, lengthBytes, () -> reader.read(offset, lengthBytes, MESSAGE_BLOCKS));
+    return runInRange(offset, lengthBytes, () -> reader.read(offset, lengthBytes));
   }
 
   /// Completes when every current replica has the bytes.
@@ -110,7 +108,7 @@ public final class AttachedVolume {
     return change(
         offset,
         data.byteSize(),
-        MESSAGE_BLOCKS,
+        () -> writeBlocks(offset, data.byteSize()),
         piece ->
             new PendingWrite.Bytes(
                 data.asSlice(piece.skippedBytes(), piece.lengthBytes()), through));
@@ -120,7 +118,8 @@ public final class AttachedVolume {
   ///
   /// @param punch whether to deallocate the blocks that lie entirely within the range
   public CompletableFuture<Ack> zero(long offset, long lengthBytes, boolean punch) {
-    int maxBlocks = punch ? context.geometry().extentBlocks() : 4 * MESSAGE_BLOCKS;
+    IntSupplier maxBlocks =
+        () -> punch ? context.geometry().extentBlocks() : 4 * writeBlocks(offset, lengthBytes);
     return change(offset, lengthBytes, maxBlocks, _ -> new PendingWrite.Zeroes(punch));
   }
 
@@ -155,7 +154,7 @@ public final class AttachedVolume {
     return change(
         offset,
         data.byteSize(),
-        MESSAGE_BLOCKS,
+        () -> writeBlocks(offset, data.byteSize()),
         piece ->
             new PendingWrite.Bytes(
                 data.asSlice(piece.skippedBytes(), piece.lengthBytes()),
@@ -335,7 +334,7 @@ public final class AttachedVolume {
   private CompletableFuture<Ack> change(
       long offset,
       long lengthBytes,
-      int maxBlocks,
+      IntSupplier maxBlocks,
       Function<ExtentRange, PendingWrite.Payload> content) {
     return runInRange(
         offset,
@@ -348,11 +347,21 @@ public final class AttachedVolume {
           changes++;
           unflushed = true;
           var parts = new ArrayList<CompletableFuture<Ack>>(1);
-          for (var piece : ExtentRange.split(context.geometry(), offset, lengthBytes, maxBlocks)) {
-            parts.add(submit(new PendingWrite(piece, content.apply(piece))));
+          for (var piece :
+              ExtentRange.split(context.geometry(), offset, lengthBytes, maxBlocks.getAsInt())) {
+            parts.add(
+                submit(new PendingWrite(piece, content.apply(piece), context.loop().nanos())));
           }
           return parts.size() == 1 ? parts.getFirst() : context.all(parts);
         });
+  }
+
+  private int writeBlocks(long offset, long lengthBytes) {
+    if (lengthBytes <= context.geometry().blockBytes()) {
+      return 1;
+    }
+    var slot = table.slot((int) (offset / context.geometry().extentBytes()));
+    return context.messageBlocks(context.datanodes().bulkWindowBytes(slot));
   }
 
   private CompletableFuture<Ack> submit(PendingWrite change) {

@@ -6,23 +6,24 @@ import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.ReplicaLocation;
+import io.lumeo.cluster.protocol.flow.FlowControlWindow;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 
 /// A gateway's view of the datanodes: read preference, flow-control windows and write throttling.
 final class DatanodeTracker {
-  /// 8 MiB in blocks of 256 KiB: a datanode receives the next batches while it writes one.
-  private static final int WINDOW_BLOCKS = 32;
 
   private final EventLoop loop;
   private final String host;
   private final long avoidNanos;
   private final Map<String, Long> avoidedUntil = new HashMap<>();
-  private final long windowBytes;
+  private final Function<String, FlowControlWindow> newWindow;
+  private final Map<String, FlowControlWindow> bulkWindows = new HashMap<>();
   private final Map<String, FlowControlWindow> windows = new HashMap<>();
   private List<String> down = List.of();
   private List<String> throttled = List.of();
@@ -31,7 +32,7 @@ final class DatanodeTracker {
   DatanodeTracker(EventLoop loop, String host, ExtentGeometry geometry, ClusterTimeouts timings) {
     this.loop = loop;
     this.host = host;
-    this.windowBytes = (long) WINDOW_BLOCKS * geometry.blockBytes();
+    this.newWindow = _ -> new FlowControlWindow(loop, geometry, timings.targetLatency());
     this.avoidNanos = timings.down().toNanos();
   }
 
@@ -55,9 +56,17 @@ final class DatanodeTracker {
     return replicas;
   }
 
-  /// The window shared by all writes to the replica's datanode.
-  FlowControlWindow window(ReplicaLocation replica) {
-    return windows.computeIfAbsent(replica.node(), _ -> new FlowControlWindow(windowBytes));
+  /// The window shared by all writes on one of the two connections to the replica's datanode.
+  FlowControlWindow window(ReplicaLocation replica, boolean bulk) {
+    return (bulk ? bulkWindows : windows).computeIfAbsent(replica.node(), newWindow);
+  }
+
+  /// The smallest bulk window of the extent's datanodes; 0 if it has none yet.
+  long bulkWindowBytes(ExtentMapEntry slot) {
+    return slot.current().stream()
+        .mapToLong(replica -> window(replica, true).sizeBytes())
+        .min()
+        .orElse(0);
   }
 
   boolean isThrottled(ExtentMapEntry slot) {

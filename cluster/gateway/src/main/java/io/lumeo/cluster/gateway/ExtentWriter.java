@@ -201,7 +201,8 @@ final class ExtentWriter implements GatewayWriteSession.Listener {
     if (phase == Phase.CLOSED && !queued.isEmpty()) {
       reopen(List.of(), 0);
     } else if (phase == Phase.OPEN && session != null) {
-      while (drained == null && !queued.isEmpty()) {
+      // The queue stays here, so that a drain or a replay need not wait for it.
+      while (drained == null && !queued.isEmpty() && !session.isBackedUp()) {
         session.send(queued.remove());
       }
       if (drained != null && session.isClean()) {
@@ -309,12 +310,14 @@ final class ExtentWriter implements GatewayWriteSession.Listener {
     }
     table.onOpened(slot);
     phase = Phase.OPEN;
-    session = new GatewayWriteSession(context, slot, replay, this);
+    session = new GatewayWriteSession(context, lease.first().volume(), slot, replay, this);
     onProgress();
   }
 
   private void close() {
-    var slot = Objects.requireNonNull(session).slot();
+    var closing = Objects.requireNonNull(session);
+    closing.halt();
+    var slot = closing.slot();
     session = null;
     phase = Phase.CLOSING;
     context.loop().onComplete(lease.close(slot), _ -> onClosed(), this::abort);

@@ -85,6 +85,7 @@ public final class Gateway implements RpcHandler {
             new MasterClient(loop, network, settings.masters()),
             new DatanodeTracker(loop, settings.host(), settings.geometry(), settings.timings()),
             new SlowDatanodeDetector(settings.timings()),
+            new SaturationDetector(settings.timings()),
             settings.geometry(),
             settings.timings());
   }
@@ -162,6 +163,8 @@ public final class Gateway implements RpcHandler {
           withLease(lease, volume -> volume.readDurably(offset, lengthBytes))
               .thenApply(DatanodeRequest.DataReply::new);
       case GatewayRequest.HandOverLease(var lease) -> withLease(lease, AttachedVolume::handOver);
+      case GatewayRequest.Echo(var payload) ->
+          CompletableFuture.completedFuture(new DatanodeRequest.DataReply(payload));
     };
   }
 
@@ -373,6 +376,7 @@ public final class Gateway implements RpcHandler {
     }
     List.copyOf(volumes.values()).forEach(AttachedVolume::onHeartbeat);
     context.slowDatanodes().onHeartbeat();
+    context.saturation().onHeartbeat();
     context.loop().schedule(settings.timings().heartbeat(), this::onHeartbeat);
   }
 
@@ -381,7 +385,9 @@ public final class Gateway implements RpcHandler {
     var held = new LinkedHashMap<VolumeLease, AttachedVolume>();
     volumes.values().forEach(volume -> held.put(volume.heldLease().id(), volume));
     held.entrySet().removeIf(each -> !each.getValue().heldLease().isCurrent(each.getKey()));
-    var request = new MasterRequest.RenewLeases(status(), List.copyOf(held.keySet()));
+    var request =
+        new MasterRequest.RenewLeases(
+            status(), List.copyOf(held.keySet()), context.saturation().saturatedDatanodes());
     var timeout = settings.timings().lease().dividedBy(3);
     long sentNanos = context.loop().nanos();
     var ended = new CompletableFuture<Ack>();

@@ -4,11 +4,13 @@ import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
+import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.MasterClient;
 import io.lumeo.cluster.protocol.ReplicaLocation;
 import io.lumeo.cluster.protocol.RpcTransport;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -21,8 +23,17 @@ record GatewayContext(
     MasterClient masters,
     DatanodeTracker datanodes,
     SlowDatanodeDetector slowDatanodes,
+    SaturationDetector saturation,
     ExtentGeometry geometry,
     ClusterTimeouts timings) {
+
+  /// The maximum payload of a message: 1 MiB with 256 KiB blocks.
+  static final int MAX_MESSAGE_BLOCKS = 4;
+
+  /// The payload of a message, which is smaller on a slow path, so that replies keep coming.
+  int messageBlocks(long windowBytes) {
+    return Math.clamp(windowBytes / geometry.blockBytes() / 4, 1, MAX_MESSAGE_BLOCKS);
+  }
 
   /// Sends a request to the leader, retrying for a few seconds if there is none.
   <R extends Record> CompletableFuture<R> callMaster(ClusterRequest<R> request) {
@@ -31,7 +42,17 @@ record GatewayContext(
 
   <R extends Record> CompletableFuture<R> callReplica(
       ReplicaLocation replica, ClusterRequest<R> request) {
-    return network.call(replica.address(), request, timings.replica().multipliedBy(3));
+    boolean bulk =
+        request instanceof DatanodeRequest.Read read && geometry.isBulk(read.lengthBytes());
+    return network(bulk).call(replica.address(), request, replicaCallTimeout());
+  }
+
+  RpcTransport network(boolean bulk) {
+    return bulk ? network.bulk() : network;
+  }
+
+  Duration replicaCallTimeout() {
+    return timings.replica().multipliedBy(3);
   }
 
   /// Runs `retry` after a pause that grows with `attempts` from none up to one heartbeat.

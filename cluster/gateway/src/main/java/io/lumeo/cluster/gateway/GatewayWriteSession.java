@@ -9,9 +9,11 @@ import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.ReplicaLocation;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +23,9 @@ import org.jspecify.annotations.Nullable;
 final class GatewayWriteSession {
   /// How often lost messages are sent again without progress before a replica counts as failed.
   private static final int MAX_RESENDS = 2;
+
+  /// A replica may always take this many times as long as another has taken.
+  private static final int PEER_LATENCY_FACTOR = 8;
 
   /// Receives session events.
   interface Listener {
@@ -38,6 +43,7 @@ final class GatewayWriteSession {
   private static final class ReplicaProgress {
     final ReplicaLocation replica;
     final ReplicaChannel channel;
+    final ReplicaLagMonitor lag;
     long applied;
     long flushed;
 
@@ -48,11 +54,11 @@ final class GatewayWriteSession {
     @Nullable ClusterException failure;
     int round;
     int resends;
-    int lateBeats;
 
-    ReplicaProgress(ReplicaLocation replica, ReplicaChannel channel) {
+    ReplicaProgress(ReplicaLocation replica, ReplicaChannel channel, ReplicaLagMonitor lag) {
       this.replica = replica;
       this.channel = channel;
+      this.lag = lag;
     }
   }
 
@@ -83,13 +89,21 @@ final class GatewayWriteSession {
 
   /// Begins a session by sending the changes that an earlier one has left unflushed.
   GatewayWriteSession(
-      GatewayContext context, ExtentMapEntry slot, List<PendingWrite> replay, Listener listener) {
+      GatewayContext context,
+      String volume,
+      ExtentMapEntry slot,
+      List<PendingWrite> replay,
+      Listener listener) {
     this.context = context;
     this.slot = slot;
     this.listener = listener;
     this.links =
         slot.current().stream()
-            .map(replica -> new ReplicaProgress(replica, new ReplicaChannel(context, replica)))
+            .map(replica ->
+                new ReplicaProgress(
+                    replica,
+                    new ReplicaChannel(context, volume, replica),
+                    new ReplicaLagMonitor(context, replica, slot.pid())))
             .toList();
     this.replayed = replay.size();
     this.flushDue = !replay.isEmpty();
@@ -112,6 +126,16 @@ final class GatewayWriteSession {
 
   boolean isClean() {
     return unflushed.isEmpty() && inFlight.isEmpty();
+  }
+
+  /// Whether flow control is holding changes back.
+  boolean isBackedUp() {
+    for (var link : links) {
+      if (link.channel.isBackedUp()) {
+        return true;
+      }
+    }
+    return false;
   }
 
   void send(PendingWrite change) {
@@ -144,8 +168,7 @@ final class GatewayWriteSession {
     return null;
   }
 
-  /// Called once a heartbeat. Beats are counted, and not time, so that a gateway that was paused
-  /// does not blame the replicas whose answers it has not read yet.
+  /// Stops the session if a replica has stalled or is too slow.
   void onHeartbeat() {
     if (stopped) {
       return;
@@ -154,20 +177,25 @@ final class GatewayWriteSession {
     boolean flushWaits = durable < flushRequested && durable == durableAtLastBeat;
     appliedAtLastBeat = applied < sent() ? applied : -1;
     durableAtLastBeat = durable < flushRequested ? durable : -1;
+    var behind =
+        links.stream()
+            .filter(link ->
+                (writeWaits && isLagging(link, each -> each.applied, applied))
+                    || (flushWaits && isLagging(link, each -> each.flushed, durable)))
+            .toList();
     for (var link : links) {
-      boolean late =
-          (writeWaits && isLagging(link, each -> each.applied, applied))
-              || (flushWaits && isLagging(link, each -> each.flushed, durable));
-      link.lateBeats = late ? link.lateBeats + 2 : Math.max(0, link.lateBeats - 1);
+      link.lag.onHeartbeat(
+          writeWaits || flushWaits, behind.contains(link), link.channel.awaitsReply());
     }
-    long bound = 2 * (context.timings().replica().dividedBy(context.timings().heartbeat()) - 1);
-    var straggling = slowReplicas();
-    var slow = nodes(link -> link.lateBeats >= Math.max(2, bound) || straggling.contains(link));
-    // If most are slow, load is the likely cause, and evicting them would leave one replica.
-    if (!slow.isEmpty() && slow.size() <= links.size() / 2) {
-      stop(slow);
-    } else if (links.stream().anyMatch(link -> link.lateBeats >= 3 * Math.max(2, bound))) {
-      stop(slow);
+    behind.forEach(link -> context.slowDatanodes().recordStall(link.replica.node()));
+    if (behind.size() == 1) {
+      behind.getFirst().channel.bypassStalledWindow();
+    }
+    var timedOut = timedOutReplicas(behind);
+    if (timedOut.isEmpty()) {
+      slowReplicas().forEach(this::evictUnlessBusy);
+    } else {
+      stop(timedOut);
     }
   }
 
@@ -257,11 +285,19 @@ final class GatewayWriteSession {
       long sequence,
       boolean flushes) {
     int round = link.round;
+    long createdNanos = context.loop().nanos();
     return new ReplicaChannel.Call(
         request,
         bytes,
-        () -> onConfirmed(link, sequence, flushes),
-        failure -> onFailed(link, round, sequence, failure));
+        () -> {
+          recordLatency(link, createdNanos);
+          onConfirmed(link, sequence, flushes);
+        },
+        failure -> onFailed(link, round, sequence, createdNanos, failure));
+  }
+
+  private void recordLatency(ReplicaProgress link, long sinceNanos) {
+    context.saturation().record(link.replica.node(), context.loop().nanos() - sinceNanos);
   }
 
   private void onConfirmed(ReplicaProgress link, long sequence, boolean flushed) {
@@ -275,7 +311,7 @@ final class GatewayWriteSession {
     if (flushed) {
       link.flushed = Math.max(link.flushed, sequence);
     }
-    advance();
+    advance(link);
     flushIfDue();
     stopIfFailed();
     if (!stopped) {
@@ -283,7 +319,7 @@ final class GatewayWriteSession {
     }
   }
 
-  private void advance() {
+  private void advance(ReplicaProgress last) {
     long appliedByAll = Long.MAX_VALUE;
     long flushedByAll = Long.MAX_VALUE;
     for (var link : links) {
@@ -296,6 +332,7 @@ final class GatewayWriteSession {
       var change = inFlight.remove();
       unflushed.add(change);
       applied++;
+      recordLatency(last, change.submittedNanos);
       change.onApplied();
     }
     while (durable < flushedByAll) {
@@ -304,7 +341,8 @@ final class GatewayWriteSession {
     }
   }
 
-  private void onFailed(ReplicaProgress link, int round, long sequence, ClusterException failure) {
+  private void onFailed(
+      ReplicaProgress link, int round, long sequence, long createdNanos, ClusterException failure) {
     var code = failure.code();
     if (code == Code.NO_SPACE && sequence > link.applied) {
       link.refusedFrom = Math.min(link.refusedFrom, sequence);
@@ -317,6 +355,11 @@ final class GatewayWriteSession {
       link.failure = link.failure == null ? failure : link.failure;
       link.channel.dropUnsent();
     } else if (round == link.round) {
+      boolean timedOut =
+          context.loop().nanos() - createdNanos >= context.replicaCallTimeout().toNanos();
+      if (timedOut && link.lag.isResponsive()) {
+        link.resends = 0; // it is slow, which the heartbeat judges by comparison with the others
+      }
       resend(link, failure);
     }
     stopIfFailed();
@@ -381,13 +424,42 @@ final class GatewayWriteSession {
     listener.onBroken(nodes(link -> link.failure != null || behind.contains(link.replica.node())));
   }
 
-  private void halt() {
+  /// Ends the session; its listener is not called again.
+  void halt() {
     stopped = true;
     links.forEach(link -> link.channel.dropUnsent());
   }
 
   private static boolean isDamaged(ReplicaProgress link) {
     return link.failure != null && link.failure.code() == Code.DAMAGED;
+  }
+
+  private List<String> timedOutReplicas(List<ReplicaProgress> behind) {
+    // If most replicas stall, the cause is probably near the gateway. Load delays probes too.
+    int factor = behind.size() > links.size() / 2 ? 3 : context.saturation().isLoaded() ? 2 : 1;
+    var minWait =
+        links.stream()
+            .filter(link -> !behind.contains(link))
+            .map(link -> link.channel.pathLatency().multipliedBy(PEER_LATENCY_FACTOR))
+            .reduce(
+                context.timings().replica().multipliedBy(factor),
+                BinaryOperator.maxBy(Comparator.naturalOrder()));
+    return nodes(link -> link.lag.hasTimedOut(links.size() - behind.size() < 2, minWait));
+  }
+
+  private void evictUnlessBusy(ReplicaProgress link) {
+    context
+        .loop()
+        .onComplete(
+            link.lag.isBusy(),
+            busy -> {
+              if (busy) {
+                context.slowDatanodes().reset(link.replica.node());
+              } else if (!stopped) {
+                stop(List.of(link.replica.node()));
+              }
+            },
+            context.loop()::fatal);
   }
 
   /// Never evicts one of the last two replicas for being slow.

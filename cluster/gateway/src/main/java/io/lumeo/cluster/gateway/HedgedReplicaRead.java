@@ -5,6 +5,7 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ReplicaLocation;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -14,6 +15,7 @@ final class HedgedReplicaRead<R extends Record> {
   private final GatewayContext context;
   private final ClusterRequest<R> request;
   private final List<ReplicaLocation> replicas;
+  private final Duration hedgeDelay;
   private final Runnable onFailure;
   private final CompletableFuture<R> result = new CompletableFuture<>();
   private EventLoop.@Nullable Timer hedgeTimer;
@@ -25,26 +27,30 @@ final class HedgedReplicaRead<R extends Record> {
       GatewayContext context,
       ClusterRequest<R> request,
       List<ReplicaLocation> replicas,
+      Duration hedgeDelay,
       Runnable onFailure) {
     this.context = context;
     this.request = request;
     this.replicas = replicas;
+    this.hedgeDelay = hedgeDelay;
     this.onFailure = onFailure;
   }
 
   /// Returns the first reply. Fails if all replicas fail, and with `DAMAGED` only if all report
   /// damage.
   ///
+  /// @param hedgeDelay how long to wait for one replica before also asking the next
   /// @param onFailure called for each replica that fails
   static <R extends Record> CompletableFuture<R> run(
       GatewayContext context,
       ClusterRequest<R> request,
       List<ReplicaLocation> replicas,
+      Duration hedgeDelay,
       Runnable onFailure) {
     if (replicas.isEmpty()) {
       return ClusterException.failure(Code.NOT_FOUND, "no datanode holds a current replica");
     }
-    var race = new HedgedReplicaRead<>(context, request, replicas, onFailure);
+    var race = new HedgedReplicaRead<>(context, request, replicas, hedgeDelay, onFailure);
     race.sendNext();
     return race.result;
   }
@@ -56,8 +62,7 @@ final class HedgedReplicaRead<R extends Record> {
     }
     var replica = replicas.get(sent++);
     if (sent < replicas.size()) {
-      hedgeTimer =
-          context.loop().schedule(context.timings().replica().dividedBy(20), this::sendNext);
+      hedgeTimer = context.loop().schedule(hedgeDelay, this::sendNext);
     }
     context
         .loop()

@@ -292,7 +292,8 @@ public final class MigratableVolume {
     var timeout = context.timings().replica().multipliedBy(3);
     var done = GatewayContext.done();
     for (var piece :
-        ExtentRange.split(context.geometry(), offset, lengthBytes, AttachedVolume.MESSAGE_BLOCKS)) {
+        ExtentRange.split(
+            context.geometry(), offset, lengthBytes, GatewayContext.MAX_MESSAGE_BLOCKS)) {
       var request =
           new GatewayRequest.ReadVolume(
               holder.lease(), offset + piece.skippedBytes(), (int) piece.lengthBytes());

@@ -20,6 +20,7 @@ final class PendingWrite {
   record Zeroes(boolean punch) implements Payload {}
 
   final ExtentRange piece;
+  final long submittedNanos;
 
   /// The future that the client waits for.
   final CompletableFuture<Ack> acknowledged;
@@ -34,8 +35,9 @@ final class PendingWrite {
 
   private final Payload content;
 
-  PendingWrite(ExtentRange piece, Payload content) {
+  PendingWrite(ExtentRange piece, Payload content, long submittedNanos) {
     this.piece = piece;
+    this.submittedNanos = submittedNanos;
     this.content = content;
     this.acknowledged = isWriteThrough() ? durable : new CompletableFuture<>();
   }

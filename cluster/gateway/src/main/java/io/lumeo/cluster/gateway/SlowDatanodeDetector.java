@@ -46,6 +46,16 @@ final class SlowDatanodeDetector {
         && totals.slowNanos > RATIO * totals.othersNanos;
   }
 
+  /// Records that a session has waited for the datanode during this whole heartbeat.
+  void recordStall(String datanode) {
+    byDatanode.computeIfAbsent(datanode, _ -> new LatencyTotals()).currentBeatNanos += beatNanos;
+  }
+
+  /// Discards the latency of a datanode that has turned out to be busy.
+  void reset(String datanode) {
+    byDatanode.remove(datanode);
+  }
+
   /// Called once a heartbeat.
   void onHeartbeat() {
     for (var totals : byDatanode.values()) {

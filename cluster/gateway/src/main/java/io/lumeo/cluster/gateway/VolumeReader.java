@@ -5,8 +5,10 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ExtentMapEntry;
+import io.lumeo.cluster.protocol.flow.FlowControlWindow;
 import io.lumeo.problem.RemedyAction;
 import java.lang.foreign.MemorySegment;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -21,9 +23,6 @@ final class VolumeReader {
   /// The read timeout, as a multiple of `ClusterTimeouts.down`.
   private static final int TIMEOUT_FACTOR = 24;
 
-  /// The maximum number of bytes in flight.
-  private static final long WINDOW_BYTES = 4 << 20;
-
   /// A replica request, with the reply to use for an extent that was never written.
   private record ReplicaQuery<R extends Record>(
       ExtentRange piece,
@@ -34,7 +33,10 @@ final class VolumeReader {
   private final GatewayLease lease;
   private final VolumeExtentMapCache table;
   private final Map<Integer, ExtentWriter> writers;
-  private final FlowControlWindow window = new FlowControlWindow(WINDOW_BYTES);
+  private final FlowControlWindow window;
+
+  /// A moving average.
+  private long latencyNanos;
 
   VolumeReader(
       GatewayContext context,
@@ -45,11 +47,18 @@ final class VolumeReader {
     this.lease = lease;
     this.table = table;
     this.writers = writers;
+    this.window =
+        new FlowControlWindow(
+            context.loop(), context.geometry(), context.timings().targetLatency());
+  }
+
+  CompletableFuture<MemorySegment> read(long offset, int lengthBytes) {
+    return read(offset, lengthBytes, context.messageBlocks(window.sizeBytes()));
   }
 
   /// Reads in parts of `maxBlocks`. If all replicas are damaged, retries block by block, because
   /// the damage may be in different blocks.
-  CompletableFuture<MemorySegment> read(long offset, int lengthBytes, int maxBlocks) {
+  private CompletableFuture<MemorySegment> read(long offset, int lengthBytes, int maxBlocks) {
     var pieces = ExtentRange.split(context.geometry(), offset, lengthBytes, maxBlocks);
     var parts = pieces.stream().map(this::read).toList();
     var result = new CompletableFuture<MemorySegment>();
@@ -99,7 +108,7 @@ final class VolumeReader {
     context
         .loop()
         .onComplete(
-            HedgedReplicaRead.run(context, request, common, () -> {}),
+            HedgedReplicaRead.run(context, request, common, hedgeDelay(), () -> {}),
             blocks -> result.complete(blocks.toBitSet()),
             _ ->
                 context.forward(
@@ -121,18 +130,18 @@ final class VolumeReader {
   private <R extends Record> CompletableFuture<R> execute(ReplicaQuery<R> query) {
     var result = new CompletableFuture<R>();
     var writer = writers.get(query.piece().slot());
-    long deadline = context.loop().nanos() + TIMEOUT_FACTOR * context.timings().down().toNanos();
+    long beganNanos = context.loop().nanos();
     context
         .loop()
         .onComplete(
             writer == null ? GatewayContext.done() : writer.awaitOverlapping(query.piece()),
-            _ -> attempt(query, 0, deadline, result),
+            _ -> attempt(query, 0, beganNanos, result),
             result::completeExceptionally);
     return result;
   }
 
   private <R extends Record> void attempt(
-      ReplicaQuery<R> query, int attempts, long deadline, CompletableFuture<R> result) {
+      ReplicaQuery<R> query, int attempts, long beganNanos, CompletableFuture<R> result) {
     if (lease.hasEnded()) {
       result.completeExceptionally(lease.ended().resultNow());
       return;
@@ -144,7 +153,7 @@ final class VolumeReader {
           .loop()
           .onComplete(
               writer.readable(),
-              _ -> attempt(query, attempts, deadline, result),
+              _ -> attempt(query, attempts, beganNanos, result),
               result::completeExceptionally);
       return;
     }
@@ -169,42 +178,51 @@ final class VolumeReader {
                 if (table.slot(index).current().isEmpty()) {
                   fail.run();
                 } else {
-                  attempt(query, attempts, deadline, result);
+                  attempt(query, attempts, beganNanos, result);
                 }
               },
               _ -> fail.run());
       return;
     }
-    if (window.isFull()) {
-      window.whenOpen(() -> attempt(query, attempts, deadline, result));
+    if (!window.isOpen(this)) {
+      window.whenOpen(this, () -> attempt(query, attempts, beganNanos, result));
       return;
     }
     var request = query.request().apply(slot, sequence);
     long bytes = request instanceof DatanodeRequest.Read ? query.piece().lengthBytes() : 0;
-    window.acquire(bytes);
+    var permit = window.acquire(this, bytes);
+    var replicas = context.datanodes().readOrder(slot);
+    long sentNanos = context.loop().nanos();
     context
         .loop()
         .onComplete(
             HedgedReplicaRead.run(
-                context,
-                request,
-                context.datanodes().readOrder(slot),
-                () -> onReplicaFailed(index, result)),
+                context, request, replicas, hedgeDelay(), () -> onReplicaFailed(index, result)),
             value -> {
+              long now = context.loop().nanos();
+              latencyNanos += (now - sentNanos - latencyNanos) / 8;
+              context.saturation().record(replicas.getFirst().node(), now - beganNanos);
               completeUnderLease(value, result);
-              window.release(bytes);
+              permit.release();
             },
             failure -> {
-              window.release(bytes);
+              permit.release();
               // Damage is reported only after a retry, because the table may have been stale.
               if ((failure.code() == Code.DAMAGED && attempts > 1)
-                  || context.loop().nanos() - deadline > 0) {
+                  || context.loop().nanos() - beganNanos
+                      > TIMEOUT_FACTOR * context.timings().down().toNanos()) {
                 result.completeExceptionally(unreadable(slot, failure));
               } else if (!result.isDone()) {
                 context.retryLater(
-                    attempts + 1, () -> attempt(query, attempts + 1, deadline, result));
+                    attempts + 1, () -> attempt(query, attempts + 1, beganNanos, result));
               }
             });
+  }
+
+  /// Grows with the usual latency: under load, hedging every read would multiply that load.
+  private Duration hedgeDelay() {
+    long maxNanos = context.timings().replica().toNanos();
+    return Duration.ofNanos(Math.clamp(3 * latencyNanos, maxNanos / 20, maxNanos));
   }
 
   private <R> void completeUnderLease(R value, CompletableFuture<R> result) {

@@ -14,8 +14,8 @@ final class WriteAdmissionController {
 
   private static final int VOLUME_BLOCKS = 256;
 
-  /// Beyond 128 MiB in the gateway, each volume has one change at a time. It is never none, so a
-  /// volume that is stuck cannot stop the others.
+  /// Beyond 128 MiB in the gateway, each volume may hold 1 MiB. It is never nothing, so a volume
+  /// that is stuck cannot stop the others.
   private static final int GATEWAY_BLOCKS = 512;
 
   /// A throttled volume writes 16 MiB a second.
@@ -72,7 +72,7 @@ final class WriteAdmissionController {
   }
 
   private boolean hasCapacity() {
-    return heldBytes == 0
+    return heldBytes < GatewayContext.MAX_MESSAGE_BLOCKS * blockBytes
         || (heldBytes < VOLUME_BLOCKS * blockBytes
             && memory.heldBytes < GATEWAY_BLOCKS * blockBytes);
   }

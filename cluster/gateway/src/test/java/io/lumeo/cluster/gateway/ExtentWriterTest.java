@@ -21,7 +21,8 @@ class ExtentWriterTest {
   private final PendingWrite write =
       new PendingWrite(
           new ExtentRange(0, 0, 1, 0),
-          new PendingWrite.Bytes(MemorySegment.ofArray(new byte[1]), false));
+          new PendingWrite.Bytes(MemorySegment.ofArray(new byte[1]), false),
+          0);
   private ExtentWriter writer;
 
   @BeforeEach

@@ -27,6 +27,7 @@ final class GatewayFixture {
           new MasterClient(loop, network, List.of("master")),
           new DatanodeTracker(loop, "host-a", ExtentGeometry.STANDARD, ClusterTimeouts.STANDARD),
           new SlowDatanodeDetector(ClusterTimeouts.STANDARD),
+          new SaturationDetector(ClusterTimeouts.STANDARD),
           ExtentGeometry.STANDARD,
           ClusterTimeouts.STANDARD);
 }

@@ -15,7 +15,11 @@ class HedgedReplicaReadTest {
   private final GatewayFixture gateway = new GatewayFixture();
   private final CompletableFuture<Ack> result =
       HedgedReplicaRead.run(
-          gateway.context, new DatanodeRequest.Ping(null), GatewayFixture.REPLICAS, () -> {});
+          gateway.context,
+          new DatanodeRequest.Ping(null),
+          GatewayFixture.REPLICAS,
+          Duration.ofMillis(100),
+          () -> {});
 
   @Test
   void aSlowReplicaIsOvertakenAndAvoidedForAWhile() {

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class ReplicaChannelTest {
   private final GatewayFixture gateway = new GatewayFixture();
   private final ReplicaChannel channel =
-      new ReplicaChannel(gateway.context, GatewayFixture.REPLICAS.getFirst());
+      new ReplicaChannel(gateway.context, "volume", GatewayFixture.REPLICAS.getFirst());
 
   @Test
   void requestsBeyondTheWindowWaitInOrder() {
@@ -23,9 +23,9 @@ class ReplicaChannelTest {
   }
 
   @Test
-  void aFullWindowDoesNotStarveAnotherExtent() {
+  void aFullWindowDoesNotStarveAnotherVolume() {
     send(channel, 1);
-    send(new ReplicaChannel(gateway.context, GatewayFixture.REPLICAS.getFirst()), 1);
+    send(new ReplicaChannel(gateway.context, "other", GatewayFixture.REPLICAS.getFirst()), 1);
     assertThat(gateway.network.pending()).hasSize(2);
   }
 

@@ -45,7 +45,7 @@ class WriteAdmissionControllerTest {
     for (int i = 0; i < mebibytes; i++) {
       admission.add(
           new PendingWrite(
-              new ExtentRange(0, 0, 1 << 20, 0), new PendingWrite.Bytes(mebibyte, false)));
+              new ExtentRange(0, 0, 1 << 20, 0), new PendingWrite.Bytes(mebibyte, false), 0));
     }
     return volume.admitted();
   }

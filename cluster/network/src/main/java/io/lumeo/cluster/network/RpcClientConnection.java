@@ -75,10 +75,13 @@ final class RpcClientConnection {
   /// When the first request since the last reply was written, in the loop's nanoseconds.
   private final AtomicReference<@Nullable Long> awaitingReplySince = new AtomicReference<>();
 
+  private volatile long usedNanos;
+
   RpcClientConnection(EventLoop loop, String address, RevocationList revoked) {
     this.loop = loop;
     this.revoked = revoked;
     this.address = address;
+    this.usedNanos = loop.nanos();
   }
 
   void start(SSLSocketFactory tls) {
@@ -96,6 +99,7 @@ final class RpcClientConnection {
   private CompletableFuture<Record> send(@Nullable ClusterRequest<?> request, Duration timeout) {
     var call = new PendingCall(ids.incrementAndGet(), request);
     long id = call.id;
+    usedNanos = loop.nanos();
     call.timer = loop.schedule(timeout, () -> timeOut(call, timeout));
     waiting.put(id, call);
     if (unanswered.getAndIncrement() > 0 || !tryWriteDirectly(call)) {
@@ -110,6 +114,14 @@ final class RpcClientConnection {
 
   boolean hasFailed() {
     return failure.get() != null;
+  }
+
+  /// Closes the connection if it has had no call for so long, and returns whether it is closed.
+  boolean closeIfIdle(Duration time) {
+    if (waiting.isEmpty() && loop.nanos() - usedNanos > time.toNanos()) {
+      fail("the connection was idle");
+    }
+    return hasFailed();
   }
 
   void fail(String cause) {

@@ -8,17 +8,24 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLSocketFactory;
 
-/// The real [RpcTransport]: one TLS connection to each address, made at the first call and again
-/// after it breaks. Requests are pipelined, and replies come in any order.
+/// The real [RpcTransport]: one TLS connection to each address and another for [#bulk] requests,
+/// each made at the first call and again after it breaks. Requests are pipelined, and replies come
+/// in any order.
 ///
 /// Thread-safe.
 public final class TlsRpcTransport implements RpcTransport, AutoCloseable {
+  /// A leader probes every node in turn, and must not keep a second connection to each.
+  private static final Duration BULK_IDLE_TIME = Duration.ofMinutes(1);
+
   private final EventLoop loop;
   private final SSLSocketFactory tls;
   private final RevocationList revoked;
   private final Map<String, RpcClientConnection> clients = new HashMap<>();
+  private final Map<String, RpcClientConnection> bulkClients = new HashMap<>();
+  private final RpcTransport bulk = new BulkTransport();
   private boolean closed;
 
   public TlsRpcTransport(EventLoop loop, NodeCredentials credentials) {
@@ -31,12 +38,17 @@ public final class TlsRpcTransport implements RpcTransport, AutoCloseable {
   @SuppressWarnings("unchecked") // the codec checks the type of a reply
   public <R extends Record> CompletableFuture<R> call(
       String address, ClusterRequest<R> request, Duration timeout) {
-    return (CompletableFuture<R>) client(address).call(request, timeout);
+    return (CompletableFuture<R>) client(clients, address).call(request, timeout);
+  }
+
+  @Override
+  public RpcTransport bulk() {
+    return bulk;
   }
 
   /// Fetches the current software version of a node. Works between all versions.
   public CompletableFuture<RpcHandshake> handshake(String address, Duration timeout) {
-    return client(address).handshake(timeout);
+    return client(clients, address).handshake(timeout);
   }
 
   /// Closes all connections. Calls that wait, and later ones, fail with `UNREACHABLE`.
@@ -45,16 +57,18 @@ public final class TlsRpcTransport implements RpcTransport, AutoCloseable {
     List<RpcClientConnection> open;
     synchronized (this) {
       closed = true;
-      open = List.copyOf(clients.values());
+      open = Stream.concat(clients.values().stream(), bulkClients.values().stream()).toList();
     }
     open.forEach(client -> client.fail(RpcClientConnection.STOPPING));
   }
 
-  private synchronized RpcClientConnection client(String address) {
-    var client = clients.get(address);
+  private synchronized RpcClientConnection client(
+      Map<String, RpcClientConnection> pool, String address) {
+    var client = pool.get(address);
     if (client == null || client.hasFailed()) {
+      bulkClients.values().removeIf(other -> other.closeIfIdle(BULK_IDLE_TIME));
       client = new RpcClientConnection(loop, address, revoked);
-      clients.put(address, client);
+      pool.put(address, client);
       if (closed) {
         client.fail(RpcClientConnection.STOPPING);
       } else {
@@ -62,5 +76,14 @@ public final class TlsRpcTransport implements RpcTransport, AutoCloseable {
       }
     }
     return client;
+  }
+
+  private final class BulkTransport implements RpcTransport {
+    @Override
+    @SuppressWarnings("unchecked") // the codec checks the type of a reply
+    public <R extends Record> CompletableFuture<R> call(
+        String address, ClusterRequest<R> request, Duration timeout) {
+      return (CompletableFuture<R>) client(bulkClients, address).call(request, timeout);
+    }
   }
 }

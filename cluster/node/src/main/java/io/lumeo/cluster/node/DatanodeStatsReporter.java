@@ -63,6 +63,11 @@ final class DatanodeStatsReporter implements RpcTransport {
     return reply;
   }
 
+  @Override
+  public RpcTransport bulk() {
+    return network.bulk();
+  }
+
   private void recordRoundTrip(long nanos) {
     roundTripNanos.addLast(nanos);
     if (roundTripNanos.size() > ROUND_TRIPS) {

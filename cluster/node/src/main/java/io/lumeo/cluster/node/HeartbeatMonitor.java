@@ -53,6 +53,11 @@ final class HeartbeatMonitor implements RpcTransport {
     return reply;
   }
 
+  @Override
+  public RpcTransport bulk() {
+    return network.bulk();
+  }
+
   /// Returns the master addresses last sent by the leader to this datanode; initially empty.
   List<String> masters() {
     return masters;

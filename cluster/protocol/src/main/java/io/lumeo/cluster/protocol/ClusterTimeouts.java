@@ -27,4 +27,9 @@ public record ClusterTimeouts(
           Duration.ofSeconds(3),
           Duration.ofSeconds(2),
           Duration.ofSeconds(5));
+
+  /// The latency at which flow control keeps a saturated disk or link, far below [#replica].
+  public Duration targetLatency() {
+    return replica.dividedBy(8);
+  }
 }

@@ -84,6 +84,14 @@ public sealed interface DatanodeRequest<R extends Record> extends ClusterRequest
     }
   }
 
+  /// Asks whether a replica that responds late is busy. Answered without I/O. Since protocol 1.2.
+  record GetDiskActivity(long pid) implements DatanodeRequest<DiskActivity> {}
+
+  /// The recent work of the disk that holds a replica, for all clients and for repair.
+  ///
+  /// @param operationsPerSecond completed reads and writes; a large one counts once per block
+  record DiskActivity(long operationsPerSecond) {}
+
   // From other datanodes
 
   /// Returns the blocks that a resync must compare. Has the same preconditions as a [#CLOSED] read.
@@ -326,6 +334,9 @@ public sealed interface DatanodeRequest<R extends Record> extends ClusterRequest
   ///
   /// @param other the address of another datanode that the receiver should probe, or null
   record Ping(@Nullable String other) implements DatanodeRequest<Ack> {}
+
+  /// Returns its payload, to test the network with large packets. Since protocol 1.2.
+  record Echo(MemorySegment payload) implements DatanodeRequest<DataReply> {}
 
   /// Verifies every checksum of one replica, and replies when finished.
   record VerifyReplica(long pid) implements DatanodeRequest<VerifyReplicaReply> {}

@@ -18,4 +18,10 @@ public record ExtentGeometry(int blockBytes, int extentBlocks) {
   public int slotCount(long sizeBytes) {
     return Math.toIntExact(Math.ceilDiv(sizeBytes, extentBytes()));
   }
+
+  /// Whether a request of this size is part of a bulk transfer, where throughput matters more than
+  /// latency.
+  public boolean isBulk(long lengthBytes) {
+    return lengthBytes > blockBytes / 4;
+  }
 }

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.protocol;
 
+import java.lang.foreign.MemorySegment;
 import java.util.List;
 
 /// A request to the gateway that holds a lease, from a master or from a standby gateway.
@@ -22,4 +23,7 @@ public sealed interface GatewayRequest<R extends Record> extends ClusterRequest<
   /// watches them for one heartbeat. Fails with `REFUSED` if they write in that time, and with
   /// `BUSY` if they have not flushed their last write.
   record HandOverLease(VolumeLease lease) implements GatewayRequest<Ack> {}
+
+  /// Like [DatanodeRequest.Echo]. Since protocol 1.2.
+  record Echo(MemorySegment payload) implements GatewayRequest<DatanodeRequest.DataReply> {}
 }

@@ -29,7 +29,9 @@ public sealed interface MasterRequest<R extends Record> extends ClusterRequest<R
 
   /// A gateway's heartbeat, which renews its leases. A master renews them only if it has confirmed
   /// its leadership after the request arrived.
-  record RenewLeases(GatewayStatus status, List<VolumeLease> leases)
+  ///
+  /// @param saturated the datanodes for which the gateway's requests are queued
+  record RenewLeases(GatewayStatus status, List<VolumeLease> leases, List<String> saturated)
       implements MasterRequest<RenewLeasesReply> {}
 
   /// The status that a gateway reports.

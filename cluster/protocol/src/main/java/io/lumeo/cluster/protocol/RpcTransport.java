@@ -16,4 +16,10 @@ public interface RpcTransport {
   /// @param address `host:port`
   <R extends Record> CompletableFuture<R> call(
       String address, ClusterRequest<R> request, Duration timeout);
+
+  /// Returns a transport for requests that transfer much data, so that other requests do not queue
+  /// behind them. There is no order between the requests of the two transports.
+  default RpcTransport bulk() {
+    return this;
+  }
 }

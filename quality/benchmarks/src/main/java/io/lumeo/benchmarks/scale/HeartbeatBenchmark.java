@@ -95,7 +95,7 @@ final class HeartbeatBenchmark {
 
   private void renewLeases(RpcTransport network, MasterRequest.GatewayStatus gateway) {
     loop.schedule(PERIOD, () -> renewLeases(network, gateway));
-    var request = new MasterRequest.RenewLeases(gateway, List.of());
+    var request = new MasterRequest.RenewLeases(gateway, List.of(), List.of());
     var _ = network.call(master.node().endpoint(), request, PERIOD);
   }
 

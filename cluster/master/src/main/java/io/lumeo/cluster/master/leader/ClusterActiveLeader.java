@@ -13,10 +13,13 @@ import io.lumeo.cluster.master.lease.LeaseManager;
 import io.lumeo.cluster.master.lease.OutOfSpaceHandler;
 import io.lumeo.cluster.master.lease.ReplicaFencer;
 import io.lumeo.cluster.master.membership.DuplicateDatanodeDetector;
+import io.lumeo.cluster.master.membership.EvictionTracker;
 import io.lumeo.cluster.master.membership.FailureDetector;
+import io.lumeo.cluster.master.membership.LargePacketProber;
 import io.lumeo.cluster.master.membership.MaintenanceModeMonitor;
 import io.lumeo.cluster.master.membership.MembershipManager;
 import io.lumeo.cluster.master.membership.ReplicaReportManager;
+import io.lumeo.cluster.master.membership.SaturationTracker;
 import io.lumeo.cluster.master.repair.ErasureCodingScheduler;
 import io.lumeo.cluster.master.repair.Rebalancer;
 import io.lumeo.cluster.master.repair.RepairScheduler;
@@ -52,6 +55,7 @@ final class ClusterActiveLeader {
   private final MasterMetadataRollbackDetector rollbackDetector;
   private final ReplicaReportManager reportManager;
   private final GatewayRegistry gatewayRegistry;
+  private final SaturationTracker saturation;
   private final LeaseManager leaseManager;
   private final ExtentOpener extentOpener;
   private final OutOfSpaceHandler outOfSpaceHandler;
@@ -74,7 +78,9 @@ final class ClusterActiveLeader {
     var openBarrier = new ExtentOpenBarrier(term);
     var fencer = new ReplicaFencer(term, detector);
     var resyncCoordinator = new ResyncCoordinator(term);
-    extentOpener = new ExtentOpener(term, openBarrier, fencer);
+    saturation = new SaturationTracker(term);
+    var evictions = new EvictionTracker(term, detector);
+    extentOpener = new ExtentOpener(term, openBarrier, fencer, evictions::onEvicted);
     var drainCoordinator =
         new ExtentQuiesceCoordinator(term, openBarrier, leaseManager, extentOpener);
     var recovery = new ExtentRecoveryManager(term, fencer, resyncCoordinator);
@@ -94,6 +100,9 @@ final class ClusterActiveLeader {
         new ClusterStatusBuilder.LeaderComponents(
             gatewayRegistry,
             detector,
+            new LargePacketProber(term, detector, gatewayRegistry::list),
+            evictions,
+            saturation,
             recovery,
             repairer,
             mover,
@@ -178,6 +187,7 @@ final class ClusterActiveLeader {
   private CompletableFuture<MasterRequest.RenewLeasesReply> renew(
       MasterRequest.RenewLeases request) {
     gatewayRegistry.onHeartbeat(request.status());
+    saturation.onReported(request.saturated());
     return leaseManager
         .renew(request.leases())
         .thenApply(renewed ->

@@ -4,8 +4,11 @@ import io.lumeo.cluster.master.Master;
 import io.lumeo.cluster.master.lease.ExtentRecoveryManager;
 import io.lumeo.cluster.master.lease.GatewayRegistry;
 import io.lumeo.cluster.master.membership.DuplicateDatanodeDetector;
+import io.lumeo.cluster.master.membership.EvictionTracker;
 import io.lumeo.cluster.master.membership.FailureDetector;
+import io.lumeo.cluster.master.membership.LargePacketProber;
 import io.lumeo.cluster.master.membership.MaintenanceModeMonitor;
+import io.lumeo.cluster.master.membership.SaturationTracker;
 import io.lumeo.cluster.master.repair.ErasureCodingScheduler;
 import io.lumeo.cluster.master.repair.Rebalancer;
 import io.lumeo.cluster.master.repair.RepairScheduler;
@@ -40,6 +43,9 @@ public final class ClusterStatusBuilder {
   record LeaderComponents(
       GatewayRegistry gatewayRegistry,
       FailureDetector detector,
+      LargePacketProber prober,
+      EvictionTracker evictions,
+      SaturationTracker saturation,
       ExtentRecoveryManager recovery,
       ReplicaRepairer repairer,
       ReplicaMover mover,
@@ -104,6 +110,7 @@ public final class ClusterStatusBuilder {
     checkUnavailable(lost);
     checkStuckRecovery(leader.recovery().stuckExtents());
     leader.duplicates().problems().forEach(problems::add);
+    problems.addAll(leader.prober().problems());
     masters.silent().forEach(node -> problems.add(ClusterProblemFactory.masterDown(node)));
     for (var wait : countByReason(Stream.concat(repairer.waitReasons(), repair.blockReasons()))) {
       problems.add(ClusterProblemFactory.repairBlocked(wait.extents(), wait.reason()));
@@ -130,6 +137,8 @@ public final class ClusterStatusBuilder {
         .filter(gateway -> !gateway.up())
         .forEach(gateway -> problems.add(ClusterProblemFactory.gatewayDown(gateway.node())));
     leader.backupHandler().problems().forEach(problems::add);
+    problems.addAll(leader.evictions().problems());
+    checkSaturation(leader.saturation().datanodes());
     var waiting =
         countByReason(
             Stream.of(
@@ -168,6 +177,12 @@ public final class ClusterStatusBuilder {
     }
   }
 
+  private void checkSaturation(List<String> nodes) {
+    if (!nodes.isEmpty()) {
+      problems.add(ClusterProblemFactory.datanodesSaturated(String.join(", ", abbreviate(nodes))));
+    }
+  }
+
   private void checkZones() {
     var topology = ClusterTopology.of(datanodes);
     state.files().rules().stream()
@@ -190,6 +205,10 @@ public final class ClusterStatusBuilder {
             .distinct()
             .sorted()
             .toList();
+    return abbreviate(names);
+  }
+
+  private static List<String> abbreviate(List<String> names) {
     return names.size() <= MAX_NAMES
         ? names
         : Stream.concat(names.stream().limit(MAX_NAMES), Stream.of("and others")).toList();

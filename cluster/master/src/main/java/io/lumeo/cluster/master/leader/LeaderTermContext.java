@@ -123,6 +123,12 @@ public final class LeaderTermContext {
     return bindToTerm(network.call(address, request, timeout));
   }
 
+  /// Like [#call], through [RpcTransport#bulk].
+  public <R extends Record> CompletableFuture<R> callBulk(
+      String address, ClusterRequest<R> request, Duration timeout) {
+    return bindToTerm(network.bulk().call(address, request, timeout));
+  }
+
   /// Calls a datanode by its id.
   public <R extends Record> CompletableFuture<R> callDatanode(
       String node, DatanodeRequest<R> request, Duration timeout) {

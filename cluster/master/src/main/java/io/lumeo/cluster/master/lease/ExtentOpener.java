@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /// Opens extents for a lease holder. Each open starts a new generation: reserve it, prepare the
 /// replicas, commit it. The same steps create a copy-on-write child and evict a failed replica.
@@ -38,15 +39,22 @@ public final class ExtentOpener {
   private final ClusterState state;
   private final ExtentOpenBarrier openBarrier;
   private final ReplicaFencer fencer;
+  private final Consumer<String> onEvicted;
 
   /// The slots that are being opened, each with its pid once known.
   private final Map<SlotKey, Long> inProgress = new HashMap<>();
 
-  public ExtentOpener(LeaderTermContext term, ExtentOpenBarrier openBarrier, ReplicaFencer fencer) {
+  /// Creates an opener that calls `onEvicted` with the datanode of each evicted replica.
+  public ExtentOpener(
+      LeaderTermContext term,
+      ExtentOpenBarrier openBarrier,
+      ReplicaFencer fencer,
+      Consumer<String> onEvicted) {
     this.term = term;
     this.state = term.state();
     this.openBarrier = openBarrier;
     this.fencer = fencer;
+    this.onEvicted = onEvicted;
   }
 
   boolean isOpening(long pid) {
@@ -181,6 +189,7 @@ public final class ExtentOpener {
             failure -> failure.code() == Code.STALE ? superseded() : failedFuture(failure))
         .thenCompose(_ -> {
           if (!current.containsAll(extent.current())) {
+            extent.current().stream().filter(node -> !current.contains(node)).forEach(onEvicted);
             LOG.log(
                 Level.WARNING,
                 () ->

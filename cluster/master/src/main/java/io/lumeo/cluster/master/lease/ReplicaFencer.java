@@ -43,7 +43,8 @@ public final class ReplicaFencer {
   }
 
   /// Prepares an extent's pending generation. Once the first replica has succeeded, the others have
-  /// [io.lumeo.cluster.protocol.ClusterTimeouts#replica] to follow.
+  /// [io.lumeo.cluster.protocol.ClusterTimeouts#replica] to follow. One that sends heartbeats may
+  /// be busy, and has until the call times out.
   CompletableFuture<FenceResult> prepare(
       ExtentMetadata extent, List<String> nodes, DatanodeRequest.SessionMode session) {
     var request = new DatanodeRequest.PrepareReplicas(List.of(prepareEntry(extent, session)));
@@ -58,6 +59,14 @@ public final class ReplicaFencer {
               .forEach(node -> missing.put(node, failed.getOrDefault(node, Code.UNREACHABLE)));
           result.complete(new FenceResult(new TreeMap<>(prepared), missing));
         };
+    Runnable finishUnlessBusy =
+        () -> {
+          if (nodes.stream()
+              .filter(node -> !prepared.containsKey(node) && !failed.containsKey(node))
+              .noneMatch(detector::hasRecentHeartbeat)) {
+            finish.run();
+          }
+        };
     var replies =
         ClusterFutures.collectFailures(
             nodes,
@@ -70,7 +79,7 @@ public final class ReplicaFencer {
                         return;
                       }
                       if (prepared.isEmpty()) {
-                        term.schedule(term.timings().replica(), finish);
+                        term.schedule(term.timings().replica(), finishUnlessBusy);
                       }
                       prepared.put(node, outcome);
                     }));

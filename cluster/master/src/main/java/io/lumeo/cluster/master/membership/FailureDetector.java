@@ -87,6 +87,11 @@ public final class FailureDetector {
     return isUp(node) && !term.hasElapsed(timings.suspect(), liveness(node).lastContactNanos);
   }
 
+  /// Whether at most one heartbeat of the datanode is missing.
+  public boolean hasRecentHeartbeat(String node) {
+    return !term.hasElapsed(timings.heartbeat().multipliedBy(3), liveness(node).heartbeatNanos);
+  }
+
   /// Whether the datanode is up but its heartbeats are missing.
   public boolean isSuspected(String node) {
     return isUp(node) && term.hasElapsed(timings.suspect(), liveness(node).heartbeatNanos);

@@ -20,7 +20,10 @@ class ExtentOpenerTest {
   private final LeaderTermContext term = master.term;
   private final ExtentOpener extentOpener =
       new ExtentOpener(
-          term, new ExtentOpenBarrier(term), new ReplicaFencer(term, new FailureDetector(term)));
+          term,
+          new ExtentOpenBarrier(term),
+          new ReplicaFencer(term, new FailureDetector(term)),
+          _ -> {});
   private final VolumeLease lease =
       new VolumeLease(
           "v",

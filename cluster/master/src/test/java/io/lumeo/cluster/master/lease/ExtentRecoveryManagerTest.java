@@ -32,7 +32,9 @@ class ExtentRecoveryManagerTest {
             .await(term.propose(new ClusterMetadataCommand.GrantLease("v", "g", "g", 1, 1)))
             .commandIndex();
     var open = new MasterRequest.OpenSlot(new VolumeLease("v", epoch), 0, 0, List.of());
-    slot = master.await(new ExtentOpener(term, new ExtentOpenBarrier(term), fencer).open(open));
+    slot =
+        master.await(
+            new ExtentOpener(term, new ExtentOpenBarrier(term), fencer, _ -> {}).open(open));
     master.await(term.commit(new ClusterMetadataCommand.EndLease("v", epoch)));
     recovery = new ExtentRecoveryManager(term, fencer, new ResyncCoordinator(term));
   }

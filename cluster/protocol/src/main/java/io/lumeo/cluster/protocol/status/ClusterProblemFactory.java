@@ -58,6 +58,19 @@ public final class ClusterProblemFactory {
     return problem(ProblemCode.HEARTBEATS_MISSING, Map.of("node", node, "master", master));
   }
 
+  public static Problem largePacketsDropped(String node, String master) {
+    return problem(ProblemCode.LARGE_PACKETS_DROPPED, Map.of("node", node, "master", master));
+  }
+
+  public static Problem evictionsRepeated(String node, long count, long minutes) {
+    return problem(
+        ProblemCode.EVICTIONS_REPEATED, Map.of("node", node, "count", count, "minutes", minutes));
+  }
+
+  public static Problem datanodesSaturated(String nodes) {
+    return problem(ProblemCode.DATANODES_SATURATED, Map.of("nodes", nodes));
+  }
+
   public static Problem datanodeDecommissioned(String node) {
     return problem(ProblemCode.DATANODE_DECOMMISSIONED, Map.of("node", node));
   }

@@ -45,14 +45,16 @@ public record ClusterStatus(
     return problems.stream().filter(problem -> !isInformational(problem)).toList();
   }
 
-  /// The [#problems] that only report on work that an operator has started.
+  /// The [#problems] that only report on load, on the past, or on work that an operator has
+  /// started.
   public List<Problem> informationalProblems() {
     return problems.stream().filter(this::isInformational).toList();
   }
 
   private boolean isInformational(Problem problem) {
     return problem.severity() == Severity.INFO
-        || (problem.code() == ProblemCode.REPAIR_BLOCKED
+        || ((problem.code() == ProblemCode.REPAIR_BLOCKED
+                || problem.code() == ProblemCode.EVICTIONS_REPEATED)
             && healing.degraded() + healing.unavailable() + healing.damaged() == 0);
   }
 

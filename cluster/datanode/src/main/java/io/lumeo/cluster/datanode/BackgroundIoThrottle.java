@@ -1,0 +1,73 @@
+package io.lumeo.cluster.datanode;
+
+import io.lumeo.cluster.protocol.ClusterTimeouts;
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.flow.FlowControlWindow;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+
+/// Makes repair, rebalancing and scrubbing yield to clients, without ever stopping them.
+///
+/// Their window aims at a lower latency than the clients' windows. It therefore shrinks first when
+/// they share a disk or link, also one of another machine, as in LEDBAT (RFC 6817). While this
+/// datanode serves clients, each block is also followed by a pause of its own length. Every task
+/// may always have one block in progress.
+///
+/// Confined to the event loop.
+final class BackgroundIoThrottle {
+  private final EventLoop loop;
+  private final int blockBytes;
+  private final long heartbeatNanos;
+  private final FlowControlWindow yielding;
+  private final FlowControlWindow urgent;
+  private long clientsActiveUntilNanos;
+
+  BackgroundIoThrottle(EventLoop loop, ExtentGeometry geometry, ClusterTimeouts timings) {
+    this.loop = loop;
+    this.blockBytes = geometry.blockBytes();
+    this.heartbeatNanos = timings.heartbeat().toNanos();
+    this.yielding = new FlowControlWindow(loop, geometry, timings.targetLatency().dividedBy(4));
+    this.urgent = new FlowControlWindow(loop, geometry, timings.targetLatency());
+    this.clientsActiveUntilNanos = loop.nanos();
+  }
+
+  void onClientRequest() {
+    clientsActiveUntilNanos = loop.nanos() + heartbeatNanos / 5;
+  }
+
+  /// Processes one block of a task at a lower priority than clients.
+  <T> CompletableFuture<T> run(Object task, FutureCombinators.AsyncSupplier<T> block) {
+    return runIn(
+        yielding,
+        task,
+        () -> {
+          long began = loop.nanos();
+          return block.begin().thenCompose(value -> pauseIfServing(began, value));
+        });
+  }
+
+  /// Processes one block of a task that a client may be waiting for.
+  <T> CompletableFuture<T> runUrgently(Object task, FutureCombinators.AsyncSupplier<T> block) {
+    return runIn(urgent, task, block);
+  }
+
+  private <T> CompletableFuture<T> runIn(
+      FlowControlWindow window, Object task, FutureCombinators.AsyncSupplier<T> block) {
+    var turn = new CompletableFuture<FlowControlWindow.Permit>();
+    window.whenOpen(task, () -> turn.complete(window.acquire(task, blockBytes)));
+    return turn.thenCompose(
+        permit -> FutureCombinators.begin(block).whenComplete((_, _) -> permit.release()));
+  }
+
+  private <T> CompletableFuture<T> pauseIfServing(long beganNanos, T value) {
+    if (clientsActiveUntilNanos - beganNanos <= 0) {
+      return CompletableFuture.completedFuture(value);
+    }
+    var paused = new CompletableFuture<T>();
+    loop.schedule(
+        Duration.ofNanos(Math.min(loop.nanos() - beganNanos, heartbeatNanos)),
+        () -> paused.complete(value));
+    return paused;
+  }
+}
