@@ -112,7 +112,9 @@ final class FileSimulation {
             cluster, random, trace, new VolumeModelRegistry(), allowedFailures, inspector);
     faultInjector = new ClusterFaultInjector(cluster, random, trace, allowedFailures, ofVolumes);
     upgrade = new SimulatedUpgrade(cluster, random, trace, faultInjector);
-    if (seed % 2 == 0) {
+    if (seed % 4 == 2) {
+      upgrade.beginWithMasters();
+    } else if (seed % 2 == 0) {
       upgrade.begin();
     }
     cluster.intercept((from, to, request, own) -> {

@@ -66,15 +66,22 @@ final class SimulatedUpgrade {
 
   /// Makes all nodes old.
   void begin() {
+    begin(random.nextInt(3) == 0 ? List.of() : ORDERS.get(random.nextInt(ORDERS.size())));
+  }
+
+  /// Like [#begin()], in the order that lets old nodes meet the new features.
+  void beginWithMasters() {
+    begin(ORDERS.getLast());
+  }
+
+  /// @param order empty for a random one
+  private void begin(List<Role> order) {
     // The cluster was started with the next version, whose last proposals must commit first.
     cluster.oldestMaster = () -> CURRENT;
     cluster.run(Duration.ofMillis(20));
     waiting.addAll(cluster.names());
     Collections.shuffle(waiting, random);
-    if (random.nextInt(3) != 0) {
-      var order = ORDERS.get(random.nextInt(ORDERS.size()));
-      waiting.sort(Comparator.comparingInt(node -> order.indexOf(SimulatedCluster.role(node))));
-    }
+    waiting.sort(Comparator.comparingInt(node -> order.indexOf(SimulatedCluster.role(node))));
     cluster.oldestMaster = this::oldestMaster;
     trace.add(() -> "to be upgraded: " + waiting);
   }

@@ -231,8 +231,8 @@ final class ResyncRound {
   private CompletableFuture<Ack> onBlockDone() {
     long bytes = Math.min(unchargedBytes, blockBytes);
     unchargedBytes -= bytes;
-    remainingBytes -= blockBytes;
-    return limited && bytes > 0 ? context.limit().acquire(bytes) : FutureCombinators.done();
+    var permit = limited && bytes > 0 ? context.limit().acquire(bytes) : FutureCombinators.done();
+    return permit.whenComplete((_, _) -> remainingBytes -= blockBytes);
   }
 
   private CompletableFuture<Ack> copyBlock(int block, String first) throws ClusterException {

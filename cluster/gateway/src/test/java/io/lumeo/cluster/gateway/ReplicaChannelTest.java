@@ -37,6 +37,17 @@ class ReplicaChannelTest {
     assertThat(gateway.network.pending()).isEmpty();
   }
 
+  @Test
+  void aLargeWriteDoesNotOvertakeASmallOne() {
+    channel.send(
+        new ReplicaChannel.Call(new DatanodeRequest.Flush(1, 1, 1), 4096, () -> {}, _ -> {}));
+    send(channel, 2);
+    assertThat(gateway.network.pending()).hasSize(1);
+
+    gateway.network.next().answer(Ack.OK);
+    assertThat(gateway.network.next().request()).isEqualTo(new DatanodeRequest.Flush(1, 1, 2));
+  }
+
   /// Sends a request that fills the whole window.
   private static void send(ReplicaChannel to, long sequence) {
     to.send(

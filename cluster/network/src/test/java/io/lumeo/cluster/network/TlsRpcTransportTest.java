@@ -97,6 +97,24 @@ class TlsRpcTransportTest {
   }
 
   @Test
+  void aBlockedBulkConnectionDelaysNoOtherRequest() throws IOException {
+    var address =
+        nodes.serve(
+            Role.DATANODE,
+            "d1",
+            (_, request) ->
+                request.equals(PING) ? completedFuture(Ack.OK) : new CompletableFuture<Ack>());
+    var fillsTheWindow = new DatanodeRequest.Read(1, 1, 1, 0, FramedTlsConnection.MAX_FRAME_BYTES);
+    var _ = gateway.bulk().call(address, fillsTheWindow, HANG);
+    var behind = gateway.bulk().call(address, PING, HANG);
+
+    gateway.call(address, PING, HANG).join();
+    assertThat(behind).isNotDone();
+    gateway.close();
+    assertThat(failureOf(behind).code()).isEqualTo(Code.UNREACHABLE);
+  }
+
+  @Test
   void aRequestThatIsNotAnsweredTimesOutAndHoldsUpNoOther() throws IOException {
     var address =
         nodes.serve(
