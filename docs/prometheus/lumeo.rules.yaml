@@ -970,6 +970,36 @@ groups:
           summary: "The clocks of a cluster are out of sync: {{ $labels.object }} on {{ $labels.host }}"
           description: "The cluster's nodes may lose quorum and reject client authentication tickets."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
+      - alert: DateUnconfirmed
+        expr: "lumeo_problem{code=\"date-unconfirmed\"} >= 1"
+        for: "120s"
+        labels:
+          severity: warning
+          threshold: "1"
+        annotations:
+          summary: "The date of a cluster has jumped: {{ $labels.object }} on {{ $labels.host }}"
+          description: "No files, versions or uploads expire until the clock is corrected or accepted."
+          next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
+      - alert: CertificateExpiring
+        expr: "lumeo_problem{code=\"certificate-expiring\"} >= 1"
+        for: "120s"
+        labels:
+          severity: warning
+          threshold: "1"
+        annotations:
+          summary: "A cluster certificate expires soon: {{ $labels.object }} on {{ $labels.host }}"
+          description: "Its holder has not renewed it, and loses access to the cluster when it expires."
+          next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
+      - alert: CertificateExpired
+        expr: "lumeo_problem{code=\"certificate-expired\"} >= 1"
+        for: "120s"
+        labels:
+          severity: critical
+          threshold: "1"
+        annotations:
+          summary: "The certificates of cluster nodes have expired: {{ $labels.host }}"
+          description: "The nodes cannot serve data until an administrator approves new certificates."
+          next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: VersionsMixed
         expr: "lumeo_problem{code=\"versions-mixed\"} >= 1"
         for: "120s"

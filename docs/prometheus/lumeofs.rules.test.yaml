@@ -214,6 +214,20 @@ tests:
             exp_annotations:
               summary: "Disk d of n1 has failed"
               description: "Its replicas are rebuilt elsewhere. Free space if its file system is full; otherwise replace it."
+  - name: "NodeCertificateExpiring"
+    interval: 30s
+    input_series:
+      - {series: 'lumeofs_certificate_remaining_seconds{cluster="a",node="n1"}', values: 5183999x60}
+      - {series: 'lumeofs_certificate_remaining_seconds{cluster="a",node="n2"}', values: 5184000x60}
+    alert_rule_test:
+      - {eval_time: 870s, alertname: NodeCertificateExpiring, exp_alerts: []}
+      - eval_time: 900s
+        alertname: NodeCertificateExpiring
+        exp_alerts:
+          - exp_labels: {cluster: "a", node: "n1", severity: "warning"}
+            exp_annotations:
+              summary: "The certificate of n1 expires within 60 days"
+              description: "The node's log shows why it is not renewed."
   - name: "SnapshotClockLow"
     interval: 30s
     input_series:

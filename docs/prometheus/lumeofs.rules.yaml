@@ -107,6 +107,14 @@ groups:
         annotations:
           summary: "Disk {{ $labels.disk }} of {{ $labels.node }} has failed"
           description: "Its replicas are rebuilt elsewhere. Free space if its file system is full; otherwise replace it."
+      - alert: NodeCertificateExpiring
+        expr: lumeofs_certificate_remaining_seconds < 60 * 86400
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The certificate of {{ $labels.node }} expires within 60 days"
+          description: "The node's log shows why it is not renewed."
       - alert: SnapshotClockLow
         expr: lumeofs_disk_snapshot_ticks_left < 1000000
         for: 5m

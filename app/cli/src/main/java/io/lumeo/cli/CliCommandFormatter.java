@@ -141,6 +141,9 @@ public final class CliCommandFormatter implements RemedyCommandFormatter {
       case RESOLVE_DISKS -> "cluster resolve-disks";
       case LIMIT_REPAIR -> "cluster repair --limit {rate}";
       case DECOMMISSION_NODE -> "cluster decommission {node}";
+      case APPROVE_RENEWALS -> "cluster approve";
+      case ISSUE_CREDENTIALS -> "cluster credentials DIR --config FILE";
+      case ACCEPT_CLOCK -> "cluster accept-clock";
       case END_MAINTENANCE -> "cluster maintenance {node} --stop";
       case NONE, RUN_PROGRAM -> throw new IllegalArgumentException(action + " is not built in");
     };

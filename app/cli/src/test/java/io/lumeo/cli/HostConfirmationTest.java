@@ -95,6 +95,8 @@ class HostConfirmationTest {
     known.add("access-key revoke"); // needs a cluster: covered by S3ClientsIT
     known.add("cluster remove"); // needs a cluster: covered by ClusterCommandsTest
     known.add("cluster revoke"); // likewise
+    known.add("cluster approve"); // likewise
+    known.add("cluster accept-clock"); // likewise
     known.add("cluster salvage"); // likewise
     known.addAll(
         List.of(

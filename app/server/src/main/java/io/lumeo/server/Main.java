@@ -10,6 +10,7 @@ import io.lumeo.cli.SubcommandDefinition;
 import io.lumeo.cli.operations.CliCommandRegistry;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.plugins.PluginCommands;
+import io.lumeo.server.cluster.ClusterCredentialsCommand;
 import io.lumeo.server.cluster.ClusterExportMasterCommand;
 import io.lumeo.server.cluster.ClusterInitCommand;
 import io.lumeo.server.cluster.ClusterJoinCommand;
@@ -97,6 +98,10 @@ public final class Main {
             "cluster join",
             "Obtain administrator credentials with a join token.",
             () -> new ClusterJoinCommand(console)),
+        new SubcommandDefinition(
+            "cluster credentials",
+            "Issue administrator credentials on a master, without a token.",
+            () -> new ClusterCredentialsCommand(console)),
         new SubcommandDefinition(
             "cluster export-master",
             "Back up a stopped master, for recovery after the quorum is lost.",

@@ -133,6 +133,9 @@ class ClusterApiTest {
     assertThat(ask("PATCH", "/cluster", "", "{\"repairBytesPerSecond\": 1000000000}"))
         .contains(":1000000000");
     ask("POST", "/cluster/scan", "", "");
+    ask("GET", "/cluster/renewals", "", "");
+    ask("POST", "/cluster/approve", "", "{\"ids\": []}");
+    ask("POST", "/cluster/accept-clock", "", "");
     for (var method : List.of("POST", "GET", "DELETE")) {
       ask(method, "/nodes/{node}/scrub", "datanode-1", "");
     }

@@ -117,7 +117,10 @@ public enum RemedyAction {
   RESOLVE_DISKS,
   LIMIT_REPAIR("rate"),
   DECOMMISSION_NODE("node"),
-  END_MAINTENANCE("node");
+  END_MAINTENANCE("node"),
+  APPROVE_RENEWALS,
+  ISSUE_CREDENTIALS,
+  ACCEPT_CLOCK;
 
   @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
   private final List<String> parameters;

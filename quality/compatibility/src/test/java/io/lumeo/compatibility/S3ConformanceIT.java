@@ -3,6 +3,7 @@ package io.lumeo.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.network.ClusterAdminClient;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.compatibility.cluster.S3Cluster;
 import io.lumeo.testing.ExternalTool;
@@ -123,6 +124,9 @@ class S3ConformanceIT {
   /// The masters would apply the rules only once a minute.
   private static void collect(ClusterAdminClient admin) {
     try {
+      admin.call(
+          new ClusterAdminRequest.AcceptClock(
+              admin.call(new ClusterAdminRequest.GetTime()).wall()));
       admin.call(new ClusterFileRequest.Collect());
     } catch (IOException e) {
       LOG.log(System.Logger.Level.WARNING, "garbage collection failed", e);

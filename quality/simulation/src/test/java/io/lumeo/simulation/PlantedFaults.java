@@ -309,7 +309,7 @@ final class PlantedFaults {
                   "segment.endBytes > 0"),
               new Edit(
                   "metadata/StripeMetadataView",
-                  "&& Duration.between(segment.sealedAt, now).compareTo(erasureCoding.after()) >= 0",
+                  "&& Duration.between(segment.sealedAt, now).abs().compareTo(erasureCoding.after()) >= 0",
                   ""),
               new Edit("metadata/stripes/StripeCommandHandler", "!row.volume.snapshot() ||", ""),
               new Edit(

@@ -6,6 +6,7 @@ import io.lumeo.cli.ResultPrinter;
 import io.lumeo.cli.SubcommandDefinition;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.status.PendingRenewal;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.service.cluster.ClusterRecoveryService;
 import io.lumeo.service.cluster.ClusterService;
@@ -14,6 +15,7 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -57,6 +59,9 @@ public final class ClusterCommands {
 
   /// The structured output of `remove`.
   record RemoveResult(String removed) {}
+
+  /// The structured output of `approve`.
+  record ApproveResult(List<PendingRenewal> approved) {}
 
   /// The structured output of `revoke`.
   record RevokeResult(String revoked, Role role) {}
@@ -337,6 +342,56 @@ public final class ClusterCommands {
         .done(
             "the certificate of %s %s is revoked".formatted(JsonRecordMapper.enumName(role), name),
             new RevokeResult(name, role));
+  }
+
+  @Command(
+      name = "approve",
+      description = {
+        "Approve new certificates for nodes whose certificates have expired.",
+        "Start the nodes first, and check that the listed addresses are theirs. A node that several processes claim to be is skipped."
+      })
+  void approve(
+      @Mixin ClusterOptions options,
+      @Parameters(
+              paramLabel = "REQUEST",
+              arity = "0..*",
+              description = "Request IDs, from the logs of the nodes (default: all).")
+          @Nullable List<String> ids,
+      @Option(
+              names = {"-y", "--yes"},
+              description = "Do not ask for confirmation.")
+          boolean yes)
+      throws StorageSystemException, IOException {
+    var approved =
+        new ClusterService(options.cluster(session, yes))
+            .approveRenewals(ids == null ? List.of() : ids);
+    printer(options)
+        .done(
+            approved.isEmpty()
+                ? "no requests to approve"
+                : "approved " + ClusterService.describe(approved),
+            new ApproveResult(approved));
+  }
+
+  @Command(
+      name = "accept-clock",
+      description = {
+        "Confirm the date after a clock jump or a long shutdown.",
+        "Until then, no files, versions or uploads expire."
+      })
+  void acceptClock(
+      @Mixin ClusterOptions options,
+      @Option(
+              names = {"-y", "--yes"},
+              description = "Do not ask for confirmation.")
+          boolean yes)
+      throws StorageSystemException, IOException {
+    var time = new ClusterService(options.cluster(session, yes)).acceptClock();
+    printer(options)
+        .done(
+            "the leader's clock is trusted; it shows "
+                + time.wall().truncatedTo(ChronoUnit.SECONDS),
+            time);
   }
 
   @Command(

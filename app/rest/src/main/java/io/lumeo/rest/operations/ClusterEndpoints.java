@@ -7,6 +7,8 @@ import io.lumeo.cluster.driver.NodeView;
 import io.lumeo.cluster.driver.ScrubView;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.cluster.protocol.status.ClusterTime;
+import io.lumeo.cluster.protocol.status.PendingRenewal;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.HttpBodyType;
@@ -35,6 +37,11 @@ record ClusterEndpoints(StorageSystemRegistry systems) implements EndpointGroup 
   public record ClusterUpdateRequest(
       @Nullable Boolean rebalancing, @Nullable Long repairBytesPerSecond) {}
 
+  /// A request to approve renewals.
+  ///
+  /// @param ids the requests to approve; empty for all that are not contested
+  public record RenewalApprovalRequest(List<String> ids) {}
+
   @Override
   public List<ApiRoute> routes() {
     return List.of(
@@ -54,6 +61,30 @@ record ClusterEndpoints(StorageSystemRegistry systems) implements EndpointGroup 
             .produces(HttpBodyType.one(ClusterView.class)),
         ApiRoute.of("POST", CLUSTER + "/scan", "recomputes a cluster's space usage", this::scan)
             .produces(HttpBodyType.one(ClusterView.class)),
+        ApiRoute.of(
+                "GET",
+                CLUSTER + "/renewals",
+                "lists the nodes with expired certificates that await approval",
+                call -> ApiResponse.ok(cluster(call).pendingRenewals()))
+            .produces(HttpBodyType.many(PendingRenewal.class)),
+        ApiRoute.of(
+                "POST",
+                CLUSTER + "/approve",
+                "approves new certificates for nodes whose certificates have expired",
+                call ->
+                    ApiResponse.ok(
+                        cluster(call)
+                            .approveRenewals(call.body(RenewalApprovalRequest.class).ids())))
+            .consumes(HttpBodyType.one(RenewalApprovalRequest.class))
+            .produces(HttpBodyType.many(PendingRenewal.class))
+            .requireRole(UserRole.ADMINISTRATOR),
+        ApiRoute.of(
+                "POST",
+                CLUSTER + "/accept-clock",
+                "confirms a cluster's date after a clock jump",
+                call -> ApiResponse.ok(cluster(call).acceptClock()))
+            .produces(HttpBodyType.one(ClusterTime.class))
+            .requireRole(UserRole.ADMINISTRATOR),
         ApiRoute.of(
                 "GET",
                 NODES,

@@ -97,6 +97,7 @@ public final class ClusterUpCommand implements Callable<Integer> {
                   .withS3()
               : LocalCluster.open(dir);
       log.open();
+      cluster.renewExpiringCertificates();
       stop.arm();
       try (var nodes = new NodeProcessSupervisor(cluster, console, restartAfter)) {
         nodes.startAll();

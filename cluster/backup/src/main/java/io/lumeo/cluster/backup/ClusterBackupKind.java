@@ -1,6 +1,7 @@
 package io.lumeo.cluster.backup;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -47,11 +48,15 @@ public enum ClusterBackupKind {
     return nameAt(free);
   }
 
-  /// Lists the names of completed backups.
+  /// Lists the names of completed backups. Those dated in the future come last, because a wrong
+  /// clock would otherwise make them hide all later backups.
   List<String> listNewestFirst(ClusterBackupStore store) throws IOException {
+    var tomorrow = nameAt(Instant.now().plus(Duration.ofDays(1)));
     return store.names(this).stream()
         .filter(this::isName)
-        .sorted(Comparator.reverseOrder())
+        .sorted(
+            Comparator.comparing((String name) -> name.compareTo(tomorrow) > 0)
+                .thenComparing(Comparator.reverseOrder()))
         .toList();
   }
 }

@@ -10,6 +10,7 @@ import io.lumeo.common.ProgressMonitor;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
@@ -108,5 +109,13 @@ class ClusterBackupLocationTest {
     return MasterBackupContents.ofState(
         new MasterBackupContents.BackupDescriptor("cluster", at, List.of()),
         new ClusterState(ExtentGeometry.STANDARD));
+  }
+
+  @Test
+  void aBackupFromTheFutureDoesNotHideLaterOnes() throws Exception {
+    write(NOW.plus(Duration.ofDays(36_500)));
+    write(NOW);
+
+    assertThat(place.readMetadata().description().takenAt()).isEqualTo(NOW);
   }
 }

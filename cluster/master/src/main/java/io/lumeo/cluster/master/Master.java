@@ -14,6 +14,8 @@ import io.lumeo.cluster.master.membership.NodeEnrollmentService;
 import io.lumeo.cluster.master.restore.RestoreLeaderRole;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.RollbackMarkerStore;
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.CertificateAuthorizer;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -31,6 +33,7 @@ import io.lumeo.cluster.protocol.status.EnrolledPeer;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -44,7 +47,7 @@ import org.jspecify.annotations.Nullable;
 /// leader and serves only queries that accept stale metadata.
 ///
 /// Confined to its event loop unless noted otherwise.
-public final class Master implements RpcHandler {
+public final class Master implements RpcHandler, CertificateAuthorizer {
   private static final Logger LOG = System.getLogger(Master.class.getName());
   private static final Duration TICK = Duration.ofMillis(100);
 
@@ -148,13 +151,26 @@ public final class Master implements RpcHandler {
     return reply;
   }
 
-  /// Redeems a join token; idempotent for the same node and key. Fails with `NOT_LEADER` on a
-  /// follower, and with `DENIED` if the token is unknown, used, expired or for another role.
+  @Override
   public CompletableFuture<EnrolledPeer> redeemToken(
       String secretHash, PeerIdentity node, String keyHash) {
     var command = new ClusterMetadataCommand.RedeemToken(secretHash, node, keyHash, loop.now());
     return dispatch(it -> new NodeEnrollmentService(it.term()).redeem(command))
         .thenApply(EnrolledPeer.class::cast);
+  }
+
+  @Override
+  public CompletableFuture<Ack> authorizeRenewal() {
+    return dispatch(it -> new NodeEnrollmentService(it.term()).authorizeRenewal())
+        .thenApply(Ack.class::cast);
+  }
+
+  @Override
+  public CompletableFuture<Ack> requireApproval(
+      EnrolledPeer holder, Instant expiredAt, String keyHash, String address) {
+    return dispatch(
+            it -> it.term().certificates().requireApproval(holder, expiredAt, keyHash, address))
+        .thenApply(Ack.class::cast);
   }
 
   /// Returns metrics that are at most 100 ms old. May be called from any thread.

@@ -88,6 +88,10 @@ public final class MasterFixture {
     return new DatanodeStatus(node, node, node, "zone", incarnation, 1, 0, List.of(disk), null);
   }
 
+  public void jumpDays(long days) {
+    loop.jump(Duration.ofDays(days));
+  }
+
   public void passMillis(long millis) {
     clock.advance(Duration.ofMillis(millis));
   }

@@ -91,6 +91,9 @@ public sealed interface ClusterMetadataCommand {
   /// could create tokens, all unused tokens are invalidated too.
   record RevokePeer(PeerIdentity peer) implements ClusterMetadataCommand {}
 
+  /// Invalidates all join tokens.
+  record RevokeTokens() implements ClusterMetadataCommand {}
+
   // Leases
 
   /// Grants a lease whose epoch is the command index. Rejected while the volume is leased or has an

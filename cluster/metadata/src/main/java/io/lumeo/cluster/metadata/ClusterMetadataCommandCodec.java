@@ -52,6 +52,7 @@ public final class ClusterMetadataCommandCodec {
       case ClusterMetadataCommand.ChangeVolumes c ->
           c.change().restrictedVolumes().findAny().isPresent();
       case ClusterMetadataCommand.ChangeFiles c -> c.change() instanceof ClusterFileChange.S3Change;
+      case ClusterMetadataCommand.RevokeTokens _ -> true;
       default -> false;
     };
   }
@@ -83,6 +84,7 @@ public final class ClusterMetadataCommandCodec {
               .text(c.node().id())
               .text(c.keyHash())
               .instant(c.at());
+      case ClusterMetadataCommand.RevokeTokens _ -> out.number(35);
       case ClusterMetadataCommand.RevokePeer c ->
           out.number(30).constant(c.peer().role()).text(c.peer().id());
       case ClusterMetadataCommand.GrantLease c ->
@@ -163,6 +165,7 @@ public final class ClusterMetadataCommandCodec {
               new PeerIdentity(in.constant(PeerIdentity.Role.values()), in.text()),
               in.text(),
               in.instant());
+      case 35 -> new ClusterMetadataCommand.RevokeTokens();
       case 30 ->
           new ClusterMetadataCommand.RevokePeer(
               new PeerIdentity(in.constant(PeerIdentity.Role.values()), in.text()));

@@ -24,6 +24,7 @@ import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.EnrolledPeer;
@@ -362,7 +363,12 @@ public final class ClusterState {
   /// @throws ClusterException `DENIED` if the command would be rejected
   public int checkToken(ClusterMetadataCommand.RedeemToken command) throws ClusterException {
     new MembershipCommandHandler(tables).validateToken(command);
-    return tables.enrolled.getOrDefault(command.node(), 0);
+    return revocations(command.node());
+  }
+
+  /// Returns how often a peer's certificates were revoked.
+  public int revocations(PeerIdentity peer) {
+    return tables.enrolled.getOrDefault(peer, 0);
   }
 
   /// Returns the peers that have joined with a token or were revoked, sorted by role and id.

@@ -178,6 +178,10 @@ public final class FileMetadataView {
     return Optional.ofNullable(files.properties.get(key));
   }
 
+  public List<String> propertyKeys(String prefix) {
+    return List.copyOf(files.properties(prefix).keySet());
+  }
+
   public ClusterFileRequest.PropertyPage properties(ClusterFileRequest.ListProperties page) {
     var values = new TreeMap<String, String>();
     var from = ClusterFilePaths.max(page.from(), page.prefix());

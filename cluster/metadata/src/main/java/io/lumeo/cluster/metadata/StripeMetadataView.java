@@ -101,7 +101,7 @@ public final class StripeMetadataView {
     return segment.sealedAt != null
         && !segment.isSparse(tables.geometry)
         && !tables.backups.isHeld(segment)
-        && Duration.between(segment.sealedAt, now).compareTo(erasureCoding.after()) >= 0
+        && Duration.between(segment.sealedAt, now).abs().compareTo(erasureCoding.after()) >= 0
         && Objects.requireNonNull(tables.volumes.get(segment.volume())).lineage.stripe == null
         && !tables.volumes.containsKey(StripeTableEntry.UNFINISHED_PREFIX + segment.volume());
   }

@@ -3,7 +3,9 @@ package io.lumeo.cluster.network;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
 import io.lumeo.cluster.protocol.status.EnrolledPeer;
+import io.lumeo.problem.Problem;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -12,6 +14,7 @@ import java.security.PublicKey;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.UUID;
 import javax.security.auth.x500.X500Principal;
 
@@ -19,10 +22,12 @@ import javax.security.auth.x500.X500Principal;
 ///
 /// Immutable.
 public final class CertificateAuthority {
+  private static final System.Logger LOG = System.getLogger(CertificateAuthority.class.getName());
+
   /// Long enough for a cluster that was switched off for months to start again.
   static final Duration NODE_VALIDITY = Duration.ofDays(365);
 
-  private static final Duration CA_VALIDITY = Duration.ofDays(50 * 365);
+  private static final Duration CA_WARN_BEFORE = Duration.ofDays(365);
   private static final String NAME = "CN=LumeoFS authority,O=";
 
   private final X509Certificate certificate;
@@ -37,6 +42,7 @@ public final class CertificateAuthority {
   ///
   /// @throws ClusterException `ALREADY_EXISTS` if the directory has one
   public static CertificateAuthority create(Path dir) throws IOException {
+    ClusterTrustManager.requireClockSet(Instant.now());
     var directory = new CredentialsDirectory(dir);
     if (directory.has(CredentialsDirectory.CA_CERTIFICATE)) {
       throw new ClusterException(
@@ -49,7 +55,7 @@ public final class CertificateAuthority {
       var keys = PemCodec.newKeyPair();
       var signer =
           new CertificateSigner(new X500Principal(NAME + UUID.randomUUID()), keys.getPrivate());
-      var certificate = signer.signCa(keys.getPublic(), Instant.now(), CA_VALIDITY);
+      var certificate = signer.signCa(keys.getPublic());
       directory.write(CredentialsDirectory.CA_KEY, PemCodec.of(keys.getPrivate()));
       directory.write(CredentialsDirectory.CA_CERTIFICATE, PemCodec.of(certificate));
       return new CertificateAuthority(certificate, keys.getPrivate());
@@ -84,30 +90,99 @@ public final class CertificateAuthority {
   }
 
   NodeCredentials enroll(PeerIdentity node, Path dir, Instant now) throws IOException {
-    try {
-      var keys = PemCodec.newKeyPair();
-      return NodeCredentials.store(
-          dir,
-          certificate,
-          keys.getPrivate(),
-          issue(new EnrolledPeer(node, 0), keys.getPublic(), now));
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this JDK cannot sign with P-256", e);
+    return enroll(new EnrolledPeer(node, 0), dir, now);
+  }
+
+  /// Writes administrator credentials to `dir` without contacting the cluster. They keep the name
+  /// of those that they replace, or else get that of the first administrator, so the masters know
+  /// the name and can revoke it.
+  ///
+  /// @param master the credentials of a master, which include the revocations
+  /// @throws ClusterException `ALREADY_EXISTS` if `dir` belongs to a node or to another cluster
+  public NodeCredentials enrollAdministrator(NodeCredentials master, Path dir) throws IOException {
+    var admin = PeerIdentity.FIRST_ADMIN;
+    if (NodeCredentials.exist(dir)) {
+      var old = NodeCredentials.load(dir);
+      admin = old.peer();
+      if (admin.role() != PeerIdentity.Role.ADMIN || !hasIssued(old)) {
+        throw new ClusterException(
+            ClusterException.Code.ALREADY_EXISTS,
+            "%s holds the credentials of a node or of another cluster; specify another directory"
+                .formatted(dir));
+      }
     }
+    var issued = enroll(new EnrolledPeer(admin, master.revoked().count(admin)), dir, master.now());
+    if (validityProblem(master.now()).isPresent()) {
+      try {
+        new CredentialsDirectory(dir)
+            .write(
+                CredentialsDirectory.RENEWED_CA_CERTIFICATE,
+                PemCodec.of(signer().signCa(certificate.getPublicKey())));
+      } catch (GeneralSecurityException e) {
+        throw new IllegalStateException("this JDK cannot sign with P-256", e);
+      }
+    }
+    return issued;
+  }
+
+  /// Replaces a certificate of this CA that has expired or is about to, without the leader. The new
+  /// one has the same revocation count, so a revoked holder stays revoked.
+  ///
+  /// @throws IOException if the files cannot be written
+  public void renewIfExpiring(NodeCredentials credentials) throws IOException {
+    if (credentials.isExpiring() && hasIssued(credentials)) {
+      enroll(credentials.subject().holder(), credentials.directory(), credentials.now());
+      credentials.reload();
+      LOG.log(
+          System.Logger.Level.INFO,
+          "renewed the certificate of %s with the CA key; it expires at %s"
+              .formatted(credentials.peer().id(), credentials.expires()));
+    }
+  }
+
+  /// Only a CA created by Lumeo 0.1.0 has dates that can matter, and only to other programs.
+  Optional<Problem> validityProblem(Instant now) {
+    var from = certificate.getNotBefore().toInstant();
+    var to = certificate.getNotAfter().toInstant();
+    return now.isBefore(from) || now.plus(CA_WARN_BEFORE).isAfter(to)
+        ? Optional.of(ClusterProblemFactory.caCertificateExpiring(from, to))
+        : Optional.empty();
+  }
+
+  X509Certificate certificate() {
+    return certificate;
   }
 
   JoinRequest.CertificateReply issue(EnrolledPeer holder, PublicKey publicKey, Instant now)
       throws IOException, GeneralSecurityException {
     var node = holder.peer();
     CertificateSubject.validate(node);
-    var signer = new CertificateSigner(certificate.getSubjectX500Principal(), key);
+    ClusterTrustManager.requireClockSet(now);
     var issued =
-        signer.signNode(
-            new CertificateSubject(node, clusterUuid(), holder.revocations()),
-            publicKey,
-            now,
-            NODE_VALIDITY);
+        signer()
+            .signNode(
+                new CertificateSubject(node, clusterUuid(), holder.revocations()),
+                publicKey,
+                now.plus(NODE_VALIDITY));
     return new JoinRequest.CertificateReply(
         PemCodec.of(issued), node.role() == PeerIdentity.Role.MASTER ? PemCodec.of(key) : null);
+  }
+
+  private NodeCredentials enroll(EnrolledPeer holder, Path dir, Instant now) throws IOException {
+    try {
+      var keys = PemCodec.newKeyPair();
+      return NodeCredentials.store(
+          dir, certificate, keys.getPrivate(), issue(holder, keys.getPublic(), now));
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("this JDK cannot sign with P-256", e);
+    }
+  }
+
+  private boolean hasIssued(NodeCredentials credentials) {
+    return credentials.fingerprint().equals(ClusterTrustManager.fingerprint(certificate));
+  }
+
+  private CertificateSigner signer() {
+    return new CertificateSigner(certificate.getSubjectX500Principal(), key);
   }
 }

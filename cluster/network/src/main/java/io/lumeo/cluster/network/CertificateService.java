@@ -1,5 +1,6 @@
 package io.lumeo.cluster.network;
 
+import io.lumeo.cluster.protocol.CertificateAuthorizer;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterRequest;
@@ -7,6 +8,7 @@ import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.RpcHandler;
+import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.EnrolledPeer;
 import io.lumeo.common.Sha256;
 import io.lumeo.common.json.JsonRecordMapper;
@@ -24,28 +26,22 @@ public final class CertificateService implements RpcHandler {
   /// time. Unlike a shared quota, it cannot be exhausted to lock out a node with a valid token.
   private static final Duration BAD_TOKEN_DELAY = Duration.ofSeconds(1);
 
-  /// The masters' record of tokens.
-  public interface JoinTokenRegistry {
-    /// Succeeds if the token is valid for this node, or was redeemed by the same node and key.
-    CompletableFuture<EnrolledPeer> redeem(String secretHash, PeerIdentity node, String keyHash);
-  }
-
   private final EventLoop loop;
   private final CertificateAuthority ca;
   private final RevocationList revoked;
-  private final JoinTokenRegistry tokens;
+  private final CertificateAuthorizer authorizer;
   private final RpcHandler delegate;
 
   public CertificateService(
       EventLoop loop,
       CertificateAuthority ca,
       NodeCredentials own,
-      JoinTokenRegistry tokens,
+      CertificateAuthorizer authorizer,
       RpcHandler delegate) {
     this.loop = loop;
     this.ca = ca;
     this.revoked = own.revoked();
-    this.tokens = tokens;
+    this.authorizer = authorizer;
     this.delegate = delegate;
   }
 
@@ -54,16 +50,21 @@ public final class CertificateService implements RpcHandler {
     if (request instanceof ClusterAdminRequest.Revoke revocation) {
       return revoke(from, revocation);
     }
+    if (request instanceof ClusterAdminRequest.GetStatus) {
+      return delegate
+          .handle(from, request)
+          .thenApply(ClusterStatus.class::cast)
+          .thenApply(
+              status -> status.withAddedProblems(ca.validityProblem(loop.now()).stream().toList()));
+    }
     if (!(request instanceof JoinRequest joinRequest)) {
       return delegate.handle(from, request);
     }
     try {
       return switch (joinRequest) {
         case JoinRequest.Join join -> join(join);
-        case JoinRequest.RenewCertificate reissue ->
-            issue(
-                new EnrolledPeer(from, reissue.revocations()),
-                PemCodec.publicKey(reissue.publicKey()));
+        case JoinRequest.RenewCertificate renewal -> renew(from, renewal);
+        case JoinRequest.RenewExpiredCertificate renewal -> renewExpired(from, renewal);
       };
     } catch (GeneralSecurityException _) {
       return ClusterException.failure(
@@ -100,14 +101,38 @@ public final class CertificateService implements RpcHandler {
       throws GeneralSecurityException, ClusterException {
     CertificateSubject.validate(join.node());
     var key = PemCodec.publicKey(join.publicKey());
-    return tokens
-        .redeem(Sha256.hex(join.secret()), join.node(), Sha256.hex(key.getEncoded()))
+    return authorizer
+        .redeemToken(Sha256.hex(join.secret()), join.node(), Sha256.hex(key.getEncoded()))
         .exceptionallyCompose(thrown -> failAfterDelay(ClusterException.of(thrown)))
         .thenCompose(holder -> issue(holder, key));
   }
 
-  private CompletableFuture<EnrolledPeer> failAfterDelay(ClusterException failure) {
-    var result = new CompletableFuture<EnrolledPeer>();
+  private CompletableFuture<JoinRequest.CertificateReply> renew(
+      PeerIdentity from, JoinRequest.RenewCertificate request) throws GeneralSecurityException {
+    var key = PemCodec.publicKey(request.publicKey());
+    return authorizer
+        .authorizeRenewal()
+        .thenCompose(_ -> issue(new EnrolledPeer(from, request.revocations()), key));
+  }
+
+  /// The new certificate has the revocation count of the old one, so no approval undoes a
+  /// revocation.
+  private CompletableFuture<JoinRequest.CertificateReply> renewExpired(
+      PeerIdentity from, JoinRequest.RenewExpiredCertificate request) {
+    return loop.runBlocking(() -> ExpiredCertificateProof.verify(request, ca.certificate()))
+        .thenCompose(proof ->
+            authorizer
+                .requireApproval(
+                    proof.subject().holder(),
+                    proof.expiredAt(),
+                    Sha256.hex(proof.newKey().getEncoded()),
+                    from.id())
+                .thenCompose(_ -> issue(proof.subject().holder(), proof.newKey())))
+        .exceptionallyCompose(thrown -> failAfterDelay(ClusterException.of(thrown)));
+  }
+
+  private <T> CompletableFuture<T> failAfterDelay(ClusterException failure) {
+    var result = new CompletableFuture<T>();
     loop.schedule(
         failure.code() == ClusterException.Code.DENIED ? BAD_TOKEN_DELAY : Duration.ZERO,
         () -> result.completeExceptionally(failure));

@@ -6,7 +6,6 @@ import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.cert.X509Certificate;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
 import javax.security.auth.x500.X500Principal;
@@ -26,19 +25,17 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 /// Builds and signs X.509 certificates, for which the JDK has no API. The only class that uses
 /// Bouncy Castle, so that it is loaded only when a certificate is issued.
 record CertificateSigner(X500Principal issuer, PrivateKey key) {
-  /// Certificates begin this much earlier, for machines whose clocks are behind.
-  private static final Duration SKEW = Duration.ofDays(1);
+  /// The date that means "no expiry" (RFC 5280, section 4.1.2.5).
+  private static final Instant NEVER = Instant.parse("9999-12-31T23:59:59Z");
 
-  X509Certificate signCa(PublicKey publicKey, Instant now, Duration validity)
-      throws GeneralSecurityException, IOException {
+  X509Certificate signCa(PublicKey publicKey) throws GeneralSecurityException, IOException {
     return sign(
-        builder(issuer, CertificateSubject.newSerial(0), publicKey, now, validity)
+        builder(issuer, CertificateSubject.newSerial(0), publicKey, NEVER)
             .addExtension(Extension.basicConstraints, true, new BasicConstraints(0))
             .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign)));
   }
 
-  X509Certificate signNode(
-      CertificateSubject subject, PublicKey publicKey, Instant now, Duration validity)
+  X509Certificate signNode(CertificateSubject subject, PublicKey publicKey, Instant expires)
       throws GeneralSecurityException, IOException {
     // A node is known by its subject, not by its address. The names are for libraries that want
     // one.
@@ -52,27 +49,18 @@ record CertificateSigner(X500Principal issuer, PrivateKey key) {
                 subject.principal(),
                 CertificateSubject.newSerial(subject.revocations()),
                 publicKey,
-                now,
-                validity)
+                expires)
             .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
             .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
             .addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes))
             .addExtension(Extension.subjectAlternativeName, false, new GeneralNames(names)));
   }
 
+  /// Every certificate is valid from 1970, so that one issued under a wrong date is usable.
   private X509v3CertificateBuilder builder(
-      X500Principal subject,
-      BigInteger serial,
-      PublicKey publicKey,
-      Instant now,
-      Duration validity) {
+      X500Principal subject, BigInteger serial, PublicKey publicKey, Instant expires) {
     return new JcaX509v3CertificateBuilder(
-        issuer,
-        serial,
-        Date.from(now.minus(SKEW)),
-        Date.from(now.plus(validity)),
-        subject,
-        publicKey);
+        issuer, serial, Date.from(Instant.EPOCH), Date.from(expires), subject, publicKey);
   }
 
   private X509Certificate sign(X509v3CertificateBuilder builder) throws GeneralSecurityException {

@@ -2,6 +2,7 @@ package io.lumeo.cluster.network;
 
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.status.EnrolledPeer;
 import java.math.BigInteger;
 import java.security.SecureRandom;
 import java.security.cert.CertificateException;
@@ -46,6 +47,10 @@ record CertificateSubject(PeerIdentity peer, String cluster, int revocations) {
     return BigInteger.valueOf(revocations)
         .shiftLeft(RANDOM_BITS)
         .or(new BigInteger(RANDOM_BITS, new SecureRandom()).setBit(RANDOM_BITS - 1));
+  }
+
+  EnrolledPeer holder() {
+    return new EnrolledPeer(peer, revocations);
   }
 
   X500Principal principal() {

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.network;
 
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.MasterClient;
@@ -12,6 +13,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /// A blocking client of the masters, for commands and the server. Its directory holds credentials
@@ -38,8 +40,8 @@ public final class ClusterAdminClient implements AutoCloseable {
     this.client = new MasterClient(loop, network, masters);
   }
 
-  /// Reads the directory; connects at the first call. A certificate that is due is renewed in the
-  /// background.
+  /// Reads the directory; connects at the first call. A certificate that is due is renewed first,
+  /// or in the background if that takes more than a few seconds.
   ///
   /// @throws IOException if the credentials or master addresses are missing or invalid
   public static ClusterAdminClient open(Path dir) throws IOException {
@@ -55,7 +57,11 @@ public final class ClusterAdminClient implements AutoCloseable {
           "%s lists no masters; add their addresses, one per line".formatted(dir.resolve(MASTERS)));
     }
     var opened = new ClusterAdminClient(credentials, masters);
-    CertificateRenewer.startRenewal(opened.loop, credentials, opened.client);
+    var renewal = CertificateRenewer.startRenewal(opened.loop, credentials, opened.client);
+    if (credentials.isRenewalDue(credentials.now())) {
+      // A short command would otherwise exit before the renewal ends, every time.
+      renewal.completeOnTimeout(Ack.OK, ATTEMPT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).join();
+    }
     return opened;
   }
 
@@ -127,6 +133,7 @@ public final class ClusterAdminClient implements AutoCloseable {
   }
 
   private <R extends Record> R await(Supplier<CompletableFuture<R>> call) throws IOException {
+    requireUsableCertificate();
     var result = new CompletableFuture<R>();
     var key = new Object();
     waiting.put(key, result);
@@ -144,6 +151,18 @@ public final class ClusterAdminClient implements AutoCloseable {
       throw new InterruptedIOException("interrupted while waiting for the cluster");
     } finally {
       waiting.remove(key);
+    }
+  }
+
+  /// Reads an expired certificate again, so that a server needs no restart after it is replaced.
+  private void requireUsableCertificate() throws IOException {
+    ClusterTrustManager.requireClockSet(credentials.now());
+    if (credentials.isExpired()) {
+      credentials.reload();
+    }
+    var error = credentials.expiryError();
+    if (error.isPresent()) {
+      throw error.get();
     }
   }
 

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.security.KeyPair;
 import java.security.PrivateKey;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.List;
 import javax.net.ssl.SSLSocketFactory;
@@ -40,7 +41,8 @@ public final class ClusterJoinClient {
             new ClusterTrustManager(
                 token.fingerprint(),
                 new PeerIdentity.Role[] {PeerIdentity.Role.MASTER},
-                _ -> false));
+                _ -> false,
+                InstantSource.system()));
     var retries = new RetryWindow(timeout, RETRY_DELAY);
     var keys = keys(new CredentialsDirectory(dir));
     var request = new JoinRequest.Join(token.secret(), node, PemCodec.of(keys.getPublic()));

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.network;
 
+import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.common.Sha256;
 import io.lumeo.common.json.JsonRecordMapper;
@@ -7,10 +8,15 @@ import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertPathValidator;
 import java.security.cert.CertificateException;
+import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateFactory;
+import java.security.cert.CertificateNotYetValidException;
 import java.security.cert.PKIXParameters;
 import java.security.cert.TrustAnchor;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -20,9 +26,15 @@ import javax.net.ssl.X509ExtendedTrustManager;
 /// A trust manager that accepts certificates issued by one CA for given roles. The CA is identified
 /// by its fingerprint, which is all that a joining node has. Host names are ignored, so a node may
 /// change its address.
+///
+/// Of all dates, only the expiry of the peer's certificate is checked; see `docs/design/trust.md`.
 final class ClusterTrustManager extends X509ExtendedTrustManager {
   static final String REVOKED = "its certificate is revoked";
 
+  /// Lumeo did not exist before, so an earlier time comes from a clock that was never set.
+  private static final Instant EARLIEST_TIME = Instant.parse("2025-01-01T00:00:00Z");
+
+  private final InstantSource clock;
   private final String fingerprint;
   private final List<PeerIdentity.Role> roles;
   private final Predicate<CertificateSubject> revoked;
@@ -34,7 +46,9 @@ final class ClusterTrustManager extends X509ExtendedTrustManager {
       String fingerprint,
       PeerIdentity.Role[] roles,
       Predicate<CertificateSubject> revoked,
+      InstantSource clock,
       X509Certificate... issuers) {
+    this.clock = clock;
     this.fingerprint = fingerprint;
     this.roles = List.of(roles);
     this.revoked = revoked;
@@ -45,27 +59,52 @@ final class ClusterTrustManager extends X509ExtendedTrustManager {
     return Sha256.hex(PemCodec.bytes(certificate));
   }
 
-  private void check(X509Certificate[] chain) throws CertificateException {
-    if (chain.length != 2 || !fingerprint(chain[1]).equals(fingerprint)) {
-      throw new CertificateException("its certificate does not belong to this cluster");
-    }
+  /// Returns the subject of a certificate that `ca` has signed, regardless of dates and
+  /// revocations.
+  static CertificateSubject verifySignature(X509Certificate certificate, X509Certificate ca)
+      throws CertificateException {
     try {
-      chain[0].checkValidity();
-    } catch (CertificateException e) {
-      throw new CertificateException(
-          "its certificate is valid only from %s to %s; compare the clocks of both machines"
-              .formatted(chain[0].getNotBefore().toInstant(), chain[0].getNotAfter().toInstant()),
-          e);
-    }
-    try {
-      var parameters = new PKIXParameters(Set.of(new TrustAnchor(chain[1], null)));
+      var parameters = new PKIXParameters(Set.of(new TrustAnchor(ca, null)));
       parameters.setRevocationEnabled(false);
-      var path = CertificateFactory.getInstance("X.509").generateCertPath(List.of(chain[0]));
+      parameters.setDate(certificate.getNotAfter());
+      var path = CertificateFactory.getInstance("X.509").generateCertPath(List.of(certificate));
       CertPathValidator.getInstance("PKIX").validate(path, parameters);
     } catch (GeneralSecurityException e) {
       throw new CertificateException("its certificate is not signed by this cluster", e);
     }
-    var subject = CertificateSubject.of(chain[0]);
+    return CertificateSubject.of(certificate);
+  }
+
+  /// A clock that was reset would accept every expired certificate, and issue expired ones.
+  static void requireClockSet(Instant now) throws ClusterException {
+    if (now.isBefore(EARLIEST_TIME)) {
+      throw new ClusterException(
+          ClusterException.Code.REFUSED,
+          "cannot use certificates while this machine's clock shows %s; set the date"
+              .formatted(now.truncatedTo(ChronoUnit.DAYS)));
+    }
+  }
+
+  private void requireUnexpired(X509Certificate certificate) throws CertificateException {
+    var now = clock.instant();
+    try {
+      requireClockSet(now);
+    } catch (ClusterException e) {
+      throw new CertificateNotYetValidException(e.getMessage());
+    }
+    var expires = certificate.getNotAfter().toInstant();
+    if (now.isAfter(expires)) {
+      throw new CertificateExpiredException(
+          "its certificate expired at %s; compare the clocks of both machines".formatted(expires));
+    }
+  }
+
+  private void check(X509Certificate[] chain) throws CertificateException {
+    if (chain.length != 2 || !fingerprint(chain[1]).equals(fingerprint)) {
+      throw new CertificateException("its certificate does not belong to this cluster");
+    }
+    var subject = verifySignature(chain[0], chain[1]);
+    requireUnexpired(chain[0]);
     if (revoked.test(subject)) {
       throw new CertificateException(REVOKED);
     }

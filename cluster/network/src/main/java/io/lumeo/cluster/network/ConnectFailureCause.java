@@ -48,8 +48,7 @@ enum ConnectFailureCause {
           case FIREWALL -> "check the firewall: packets are dropped, or the node's machine is off";
           case CLOCK -> "check the clock: certificates need the right date on both machines";
           case CERTIFICATE ->
-              "check the certificate: both nodes need a valid certificate from this"
-                  + " cluster; to get one, rejoin with a new 'join_token'";
+              "check the certificate: both nodes need a valid certificate from this cluster; the log of a node says how to renew an expired one; otherwise rejoin with a new 'join_token'";
         };
     return reason + "; " + hint;
   }

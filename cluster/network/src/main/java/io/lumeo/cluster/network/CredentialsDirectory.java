@@ -17,6 +17,9 @@ record CredentialsDirectory(Path path) {
   /// The CA certificate.
   static final String CA_CERTIFICATE = "authority.pem";
 
+  /// The CA certificate signed again without an expiry, for clients that check its dates.
+  static final String RENEWED_CA_CERTIFICATE = "authority-renewed.pem";
+
   /// The CA key, on masters only.
   static final String CA_KEY = "authority.key";
 

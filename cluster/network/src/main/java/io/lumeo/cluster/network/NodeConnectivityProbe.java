@@ -27,7 +27,7 @@ public record NodeConnectivityProbe(String cluster, InstantSource clock, Duratio
   private static final int MAX_RESPONSE_BYTES = 8 << 10;
   private static final int MAX_REASON_CHARS = 600;
 
-  /// A smaller skew is harmless, because certificates are backdated by a day.
+  /// A smaller skew is unlikely to be why a certificate is rejected.
   private static final Duration MAX_CLOCK_SKEW = Duration.ofHours(23);
 
   /// Returns the cause and advice, or empty if the node reports that it is healthy. Blocks.

@@ -28,6 +28,10 @@ final class NodeKeyManager extends X509ExtendedKeyManager {
     entries.add(new Entry(key, certificate));
   }
 
+  PrivateKey key() {
+    return entries.getLast().key();
+  }
+
   X509Certificate certificate() {
     return entries.getLast().certificate();
   }

@@ -45,7 +45,11 @@ final class RevocationList {
   }
 
   boolean isRevoked(CertificateSubject subject) {
-    return subject.revocations() < counts.getOrDefault(subject.peer(), 0);
+    return subject.revocations() < count(subject.peer());
+  }
+
+  int count(PeerIdentity peer) {
+    return counts.getOrDefault(peer, 0);
   }
 
   /// Takes effect at once, and never blocks.

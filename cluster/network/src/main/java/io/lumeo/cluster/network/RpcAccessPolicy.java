@@ -45,6 +45,8 @@ final class RpcAccessPolicy {
           JoinRequest.RenewCertificate _,
           ClusterAdminRequest.ListEnrolledPeers _ ->
           role != ANONYMOUS;
+      case ClusterAdminRequest.ReportCertificate report ->
+          role != ANONYMOUS && from.equals(report.peer());
       case MasterRequest.Heartbeat beat ->
           from.equals(new PeerIdentity(DATANODE, beat.status().node()));
       case MasterRequest.RenewLeases renew -> isGateway(from, renew.status());
@@ -57,6 +59,8 @@ final class RpcAccessPolicy {
               || (role == GATEWAY && isForGateways(file))
               || (role == DATANODE && isForDatanode(from.id(), file));
       case JoinRequest.Join _ -> true;
+      // The id of an anonymous peer is its address, which the administrator is shown.
+      case JoinRequest.RenewExpiredCertificate _ -> role == ANONYMOUS;
     };
   }
 

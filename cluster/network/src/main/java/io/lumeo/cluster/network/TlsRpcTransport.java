@@ -2,6 +2,7 @@ package io.lumeo.cluster.network;
 
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.RpcTransport;
 import java.time.Duration;
 import java.util.HashMap;
@@ -29,9 +30,24 @@ public final class TlsRpcTransport implements RpcTransport, AutoCloseable {
   private boolean closed;
 
   public TlsRpcTransport(EventLoop loop, NodeCredentials credentials) {
+    this(
+        loop,
+        credentials,
+        FramedTlsConnection.tls(credentials.trustManager(), credentials.keyManager()));
+  }
+
+  private TlsRpcTransport(EventLoop loop, NodeCredentials credentials, SSLSocketFactory tls) {
     this.loop = loop;
     this.revoked = credentials.revoked();
-    this.tls = FramedTlsConnection.tls(credentials.trustManager(), credentials.keyManager());
+    this.tls = tls;
+  }
+
+  /// Creates a transport that authenticates the masters, but presents no certificate.
+  static TlsRpcTransport anonymous(EventLoop loop, NodeCredentials credentials) {
+    return new TlsRpcTransport(
+        loop,
+        credentials,
+        FramedTlsConnection.tls(credentials.trustManager(PeerIdentity.Role.MASTER)));
   }
 
   @Override

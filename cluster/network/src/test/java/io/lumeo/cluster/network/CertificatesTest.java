@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.CertificateAuthorizer;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -25,6 +26,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -43,6 +45,8 @@ class CertificatesTest {
   private JoinToken token;
   private String master;
   private volatile int revocations;
+  private volatile boolean approved;
+  private final Set<String> waiting = ConcurrentHashMap.newKeySet();
   private final Map<String, String> spent = new ConcurrentHashMap<>();
   private final AtomicBoolean losesTheAnswer = new AtomicBoolean();
   private final CompletableFuture<Ack> statusAsked = new CompletableFuture<>();
@@ -77,7 +81,28 @@ class CertificatesTest {
             nodes.listen(
                 own,
                 0,
-                new CertificateService(nodes.loop, nodes.authority, own, this::spend, others)));
+                new CertificateService(
+                    nodes.loop, nodes.authority, own, new FakeAuthorizer(), others)));
+  }
+
+  private final class FakeAuthorizer implements CertificateAuthorizer {
+    @Override
+    public CompletableFuture<EnrolledPeer> redeemToken(
+        String secretHash, PeerIdentity node, String keyHash) {
+      return spend(secretHash, node, keyHash);
+    }
+
+    @Override
+    public CompletableFuture<Ack> authorizeRenewal() {
+      return completedFuture(Ack.OK);
+    }
+
+    @Override
+    public CompletableFuture<Ack> requireApproval(
+        EnrolledPeer holder, Instant expiredAt, String keyHash, String address) {
+      waiting.add(keyHash);
+      return approved ? completedFuture(Ack.OK) : ClusterException.failure(Code.BUSY, "pending");
+    }
   }
 
   private CompletableFuture<EnrolledPeer> spend(
@@ -328,5 +353,92 @@ class CertificatesTest {
     closed.join();
     assertThatThrownBy(() -> client.call(new ClusterAdminRequest.ScanSpace()))
         .hasMessageContaining("is closed");
+  }
+
+  @Test
+  void aCertificateFromTheFutureIsReplacedByAShorterOne() throws IOException {
+    var node = issued(DATANODE, 3650);
+    CertificateRenewer.start(nodes.loop, nodes.network(node), node, List.of(master));
+    await().atMost(HANG).until(() -> node.remainingValidity().toDays() <= 365);
+  }
+
+  @Test
+  void anExpiredCertificateIsReplacedOnlyAfterApprovalOfOneKey() throws IOException {
+    var node = issued(DATANODE, -400);
+    CertificateRenewer.start(nodes.loop, nodes.network(node), node, List.of(master));
+    await().atMost(HANG).until(() -> !waiting.isEmpty());
+    assertThat(node.isExpired()).isTrue();
+
+    approved = true;
+
+    await().atMost(HANG).until(() -> !node.isExpired());
+    assertThat(waiting).hasSize(1);
+  }
+
+  @Test
+  void aProofNeedsTheOldKeyAndACertificateOfThisCluster() throws IOException {
+    var key = PemCodec.newKeyPair().getPublic();
+    var real = issued(DATANODE, -400).expiredRenewalRequest(key);
+    var foreign =
+        CertificateAuthority.create(dir.resolve("other")).enroll(DATANODE, dir.resolve("foreign"));
+    var otherKey = PemCodec.of(PemCodec.newKeyPair().getPublic());
+    for (var forged :
+        List.of(
+            foreign.expiredRenewalRequest(key),
+            new JoinRequest.RenewExpiredCertificate(real.certificate(), otherKey, real.signature()),
+            new JoinRequest.RenewExpiredCertificate(real.certificate(), real.publicKey(), "!"))) {
+      assertThatThrownBy(
+              () -> ExpiredCertificateProof.verify(forged, nodes.authority.certificate()))
+          .hasMessageContaining("invalid renewal request");
+    }
+  }
+
+  @Test
+  void aRemovedMasterThatRenewsItsOwnCertificateStaysRevoked() throws IOException {
+    var removed = issued(new PeerIdentity(Role.MASTER, "m2"), -400);
+    removed.revoked().add(List.of(new EnrolledPeer(removed.peer(), 1)));
+    removed.revoked().save();
+
+    CertificateRenewer.start(nodes.loop, nodes.network(removed), removed, List.of(master));
+
+    await().atMost(HANG).until(() -> !removed.isExpired());
+    assertThat(removed.revoked().isRevoked(removed.subject())).isTrue();
+  }
+
+  @Test
+  void anAdministratorIsRenewedBeforeAShortCommandRuns() throws IOException {
+    var directory = issued(PeerIdentity.FIRST_ADMIN, -300).directory();
+    ClusterAdminClient.setMasters(directory, List.of(master));
+    await()
+        .atMost(HANG)
+        .until(() -> {
+          ClusterAdminClient.open(directory).close();
+          return NodeCredentials.load(directory).remainingValidity().toDays() > 300;
+        });
+  }
+
+  @Test
+  void offlineCredentialsReplaceExpiredAndRevokedOnesInAnOpenClient() throws IOException {
+    var alice = issued(new PeerIdentity(Role.ADMIN, "alice"), -400);
+    var own = NodeCredentials.load(dir.resolve("m1"));
+    revoke(alice.peer()).join();
+    own.revoked().add(List.of(new EnrolledPeer(alice.peer(), 1)));
+    ClusterAdminClient.setMasters(alice.directory(), List.of(master));
+    try (var client = ClusterAdminClient.open(alice.directory())) {
+      assertThatThrownBy(() -> client.call(new ClusterAdminRequest.ScanSpace()))
+          .hasMessageContaining("as root on a master");
+
+      assertThat(nodes.authority.enrollAdministrator(own, alice.directory()).peer())
+          .isEqualTo(alice.peer());
+
+      assertThat(client.call(new ClusterAdminRequest.ScanSpace(), HANG, HANG)).isEqualTo(Ack.OK);
+    }
+    assertThatThrownBy(() -> nodes.authority.enrollAdministrator(own, own.directory()))
+        .hasMessageContaining("credentials of a node");
+  }
+
+  private NodeCredentials issued(PeerIdentity peer, int daysFromNow) throws IOException {
+    return nodes.authority.enroll(
+        peer, dir.resolve(peer.id()), Instant.now().plus(Duration.ofDays(daysFromNow)));
   }
 }

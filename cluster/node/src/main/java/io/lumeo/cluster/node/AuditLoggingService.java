@@ -78,6 +78,8 @@ record AuditLoggingService(
           audited(member.node(), Map.of("member", member));
       case ClusterAdminRequest.RemoveMaster(var node) -> audited(node, Map.of());
       case ClusterAdminRequest.Revoke(var peer) -> audited(peer.id(), Map.of("role", peer.role()));
+      case ClusterAdminRequest.ApproveRenewals(var ids) -> audited("", Map.of("requests", ids));
+      case ClusterAdminRequest.AcceptClock(var wall) -> audited("", Map.of("time", wall));
       case ClusterAdminRequest.AddToken it ->
           audited("", Map.of("role", it.role(), "validFor", it.validFor()));
       // A backup is audited because it exposes the secrets of all access keys.
@@ -89,7 +91,10 @@ record AuditLoggingService(
       case ClusterAdminRequest.Backup _,
           ClusterAdminRequest.ExplainSpace _,
           ClusterAdminRequest.GetChunk _,
+          ClusterAdminRequest.GetTime _,
           ClusterAdminRequest.GetVolumes _,
+          ClusterAdminRequest.ListPendingRenewals _,
+          ClusterAdminRequest.ReportCertificate _,
           ClusterAdminRequest.HoldBackup _,
           ClusterAdminRequest.ListChunks _,
           ClusterAdminRequest.ListEnrolledPeers _,

@@ -6,6 +6,7 @@ import io.lumeo.cluster.network.CertificateAuthority;
 import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.network.ClusterJoinClient;
 import io.lumeo.cluster.network.JoinToken;
+import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.common.text.YamlWriter;
@@ -18,6 +19,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.stream.Stream;
 
 /// The directory from which a cluster is administered. It holds administrator credentials and a
 /// configuration that defines the cluster as a storage system. Commands accept it in place of a
@@ -101,6 +103,30 @@ public record ClusterAdminDirectory(Path path) {
     write(configuration(), configurationText());
     ClusterAdminClient.setMasters(credentials(), masters);
     return joined.clusterUuid();
+  }
+
+  /// Creates this directory, or replaces its certificate, with a master's CA key. No node has to
+  /// run.
+  ///
+  /// @throws IOException if the master's files cannot be read, or this directory belongs to another
+  ///   cluster
+  public NodeCredentials issueCredentials(NodeConfiguration master) throws IOException {
+    var ca = CertificateAuthority.load(master.certificates());
+    if (!Files.exists(credentials())) {
+      DirectoryLock.createPrivate(path);
+    }
+    var issued = ca.enrollAdministrator(NodeCredentials.load(master.certificates()), credentials());
+    if (!Files.exists(configuration())) {
+      write(configuration(), configurationText());
+    }
+    if (!isInitialized()) {
+      ClusterAdminClient.setMasters(
+          credentials(),
+          Stream.concat(Stream.of(master.endpoint()), master.masters().stream())
+              .distinct()
+              .toList());
+    }
+    return issued;
   }
 
   void requireUnused() throws StorageException {

@@ -156,7 +156,7 @@ public final class ClusterNode implements Closeable {
     if (!NodeCredentials.exist(configuration.certificates())) {
       join();
     }
-    var credentials = NodeCredentials.load(configuration.certificates());
+    var credentials = NodeCredentials.load(configuration.certificates(), wallClock);
     var holder = credentials.peer();
     if (!holder.equals(configuration.peer())) {
       throw new StorageException.InvalidArgument(
@@ -244,10 +244,7 @@ public final class ClusterNode implements Closeable {
       NodeHealthReporter report,
       List<ApiRoute> roleRoutes)
       throws IOException {
-    var routes =
-        new ArrayList<>(
-            new MonitoringRoutes(configuration.peer(), credentials.clusterUuid(), loop, report)
-                .routes());
+    var routes = new ArrayList<>(new MonitoringRoutes(credentials, loop, report).routes());
     routes.addAll(roleRoutes);
     var api =
         register(

@@ -100,8 +100,8 @@ public final class InProcessCluster implements Closeable {
     return Objects.requireNonNull(layout.nbdSockets().get("gateway-" + gateway));
   }
 
-  /// Replaces the wall clock of all nodes, by which versions and locks expire. Timeouts and S3
-  /// signatures are not affected.
+  /// Replaces the wall clock of all nodes, by which certificates, versions and locks expire.
+  /// Timeouts and S3 signatures are not affected.
   public void setWallClock(InstantSource wallClock) {
     this.wallClock = wallClock;
   }

@@ -1,7 +1,9 @@
 package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.cluster.network.CertificateAuthority;
 import io.lumeo.cluster.network.ClusterAdminClient;
+import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.PeerIdentity;
@@ -29,6 +31,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /// The layout of a single-machine cluster: a [ClusterAdminDirectory] with a configuration file and
 /// data directory per node. The nodes use simulated host names, `machine-1` and so on.
@@ -243,6 +246,31 @@ public final class LocalCluster {
         .filter(node -> !present.contains(node.id()) && !removed.contains(node.peer()))
         .map(NodeConfiguration::id)
         .toList();
+  }
+
+  /// Renews the expiring certificates of a stopped cluster. That needs no approval, because the CA
+  /// key is in the same directory.
+  ///
+  /// @throws IOException if credentials cannot be read or written
+  public void renewExpiringCertificates() throws IOException {
+    var all =
+        Stream.concat(
+                nodes.stream().map(NodeConfiguration::certificates),
+                Stream.of(directory.credentials()))
+            .filter(NodeCredentials::exist)
+            .toList();
+    var master =
+        nodes.stream()
+            .filter(node -> node.peer().role() == PeerIdentity.Role.MASTER)
+            .map(NodeConfiguration::certificates)
+            .filter(all::contains)
+            .findFirst();
+    if (master.isPresent()) {
+      var ca = CertificateAuthority.load(master.get());
+      for (var each : all) {
+        ca.renewIfExpiring(NodeCredentials.load(each));
+      }
+    }
   }
 
   /// Waits until the leader considers all nodes up.

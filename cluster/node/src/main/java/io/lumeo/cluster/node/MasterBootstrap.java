@@ -55,6 +55,7 @@ final class MasterBootstrap implements NodeHealthReporter {
       throws IOException {
     var configuration = node.configuration();
     var ca = CertificateAuthority.load(configuration.certificates());
+    ca.renewIfExpiring(credentials);
     var loop = node.openLoop();
     var network = node.register(new TlsRpcTransport(loop, credentials));
     var settings =
@@ -98,8 +99,7 @@ final class MasterBootstrap implements NodeHealthReporter {
     });
     var logged =
         new AuditLoggingService(master, raft.state(), () -> log.leaderTerm() > 0, node.requests());
-    var service =
-        new CertificateService(loop, ca, credentials, master::redeemToken, versions.wrap(logged));
+    var service = new CertificateService(loop, ca, credentials, master, versions.wrap(logged));
     var calls = new BlockingClusterClient(loop, network, configuration.endpoint());
     node.listen(
         loop,

@@ -1,6 +1,7 @@
 package io.lumeo.cluster.node;
 
 import io.lumeo.cluster.api.SnakeCaseJson;
+import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.http.ApiResponse;
@@ -19,6 +20,7 @@ final class MonitoringRoutes {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final String PROMETHEUS = "text/plain; version=0.0.4; charset=utf-8";
 
+  private final NodeCredentials credentials;
   private final PeerIdentity node;
   private final String cluster;
   private final EventLoop loop;
@@ -32,9 +34,10 @@ final class MonitoringRoutes {
       boolean healthy,
       List<String> problems) {}
 
-  MonitoringRoutes(PeerIdentity node, String cluster, EventLoop loop, NodeHealthReporter report) {
-    this.node = node;
-    this.cluster = cluster;
+  MonitoringRoutes(NodeCredentials credentials, EventLoop loop, NodeHealthReporter report) {
+    this.credentials = credentials;
+    this.node = credentials.peer();
+    this.cluster = credentials.clusterUuid();
     this.loop = loop;
     this.report = report;
   }
@@ -52,7 +55,7 @@ final class MonitoringRoutes {
                 "GET",
                 "/api/v1/health",
                 "Get this node's health; returns 503 if it is unhealthy.",
-                _ -> onLoop(() -> health(report.problems())))
+                _ -> onLoop(() -> health(problems())))
             .produces(HttpBodyType.one(NodeHealth.class))
             .permitAll());
   }
@@ -60,7 +63,18 @@ final class MonitoringRoutes {
   private ApiResponse metrics() {
     var metrics = new NodeMetricsBuilder(cluster, node.id());
     report.collectMetrics(metrics);
+    metrics.gauge(
+        "certificate_remaining_seconds",
+        "Time until the certificate of this node expires.",
+        credentials.remainingValidity().toSeconds());
     return ApiResponse.of(200, PROMETHEUS, metrics.text().getBytes(StandardCharsets.UTF_8));
+  }
+
+  private List<String> problems() {
+    return credentials
+        .expiryError()
+        .map(error -> List.of(error.problem().message()))
+        .orElseGet(report::problems);
   }
 
   private ApiResponse health(List<String> problems) {

@@ -1,12 +1,15 @@
 package io.lumeo.cluster.protocol;
 
 import io.lumeo.cluster.protocol.status.ClusterStatus;
+import io.lumeo.cluster.protocol.status.ClusterTime;
 import io.lumeo.cluster.protocol.status.EnrolledPeer;
 import io.lumeo.cluster.protocol.status.MasterRestoreReport;
+import io.lumeo.cluster.protocol.status.PendingRenewal;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.cluster.protocol.status.VolumeSpaceBreakdown;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -147,6 +150,27 @@ public sealed interface ClusterAdminRequest<R extends Record> extends ClusterReq
   /// @param secretHash the SHA-256 of the token's secret, in hex
   record AddToken(String secretHash, PeerIdentity.Role role, Duration validFor)
       implements ClusterAdminRequest<Ack> {}
+
+  /// Returns the leader's time.
+  record GetTime() implements ClusterAdminRequest<ClusterTime> {}
+
+  /// Trusts the leader's clock after a jump.
+  ///
+  /// @param wall the time that the administrator confirmed; the leader's clock must be close to it
+  record AcceptClock(Instant wall) implements ClusterAdminRequest<Ack> {}
+
+  /// A request about the expiry of certificates. A leader serves it even while it is halted.
+  sealed interface CertificateRequest<R extends Record> extends ClusterAdminRequest<R> {}
+
+  /// Reports the certificate that the sender now uses.
+  record ReportCertificate(PeerIdentity peer, Instant expires) implements CertificateRequest<Ack> {}
+
+  record ListPendingRenewals() implements CertificateRequest<PendingRenewalList> {}
+
+  record PendingRenewalList(List<PendingRenewal> renewals) {}
+
+  /// Approves renewals by their [PendingRenewal#id], either all or none.
+  record ApproveRenewals(List<String> ids) implements CertificateRequest<Ack> {}
 
   /// A backup or restore request.
   sealed interface BackupRequest<R extends Record> extends ClusterAdminRequest<R> {}

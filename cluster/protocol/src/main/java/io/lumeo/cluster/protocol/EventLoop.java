@@ -17,7 +17,7 @@ public interface EventLoop extends Executor {
   /// machines.
   long nanos();
 
-  /// Returns the wall-clock time. For display only, because it may jump.
+  /// Returns the wall-clock time. It may jump, so it must not measure timeouts.
   Instant now();
 
   /// Returns the random generator, which may be used only on the loop.

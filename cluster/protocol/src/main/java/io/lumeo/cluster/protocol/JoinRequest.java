@@ -13,6 +13,14 @@ public sealed interface JoinRequest extends ClusterRequest<JoinRequest.Certifica
   ///   [io.lumeo.cluster.protocol.status.EnrolledPeer]
   record RenewCertificate(String publicKey, int revocations) implements JoinRequest {}
 
+  /// Requests a certificate in place of an expired one, on an unauthenticated connection. Fails
+  /// with `BUSY` until an administrator has approved it.
+  ///
+  /// @param certificate the expired certificate
+  /// @param signature the Base64 signature of `publicKey` by the key of the expired certificate
+  record RenewExpiredCertificate(String certificate, String publicKey, String signature)
+      implements JoinRequest {}
+
   /// A newly issued certificate.
   ///
   /// @param certificate PEM-encoded

@@ -18,13 +18,16 @@ import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.files.FileListingPage;
 import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
+import io.lumeo.cluster.protocol.status.ClusterTime;
 import io.lumeo.cluster.protocol.status.MasterRestoreReport;
+import io.lumeo.cluster.protocol.status.PendingRenewal;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.PlanBuilder;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -176,6 +179,41 @@ public final class ClusterAdmin {
               .formatted(peer.id(), String.join(", ", names)));
     }
     masters.call(action, new ClusterAdminRequest.Revoke(peer));
+  }
+
+  /// Lists the nodes whose certificates have expired and that await approval.
+  ///
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  public List<PendingRenewal> pendingRenewals() throws StorageSystemException {
+    return masters
+        .call("list the pending renewals", new ClusterAdminRequest.ListPendingRenewals())
+        .renewals();
+  }
+
+  /// Approves and returns the given renewals. The nodes fetch their certificates within seconds.
+  ///
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  public List<PendingRenewal> approve(List<PendingRenewal> renewals) throws StorageSystemException {
+    masters.call(
+        "approve the renewals",
+        new ClusterAdminRequest.ApproveRenewals(
+            renewals.stream().map(PendingRenewal::id).toList()));
+    return renewals;
+  }
+
+  /// Returns the leader's time.
+  ///
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  public ClusterTime time() throws StorageSystemException {
+    return masters.call("read the leader's clock", new ClusterAdminRequest.GetTime());
+  }
+
+  /// Trusts the leader's clock, which must show about `wall`, and returns its time.
+  ///
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  public ClusterTime acceptClock(Instant wall) throws StorageSystemException {
+    masters.call("accept the leader's clock", new ClusterAdminRequest.AcceptClock(wall));
+    return time();
   }
 
   /// Adds a running master to the Raft group.

@@ -15,6 +15,7 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -59,7 +60,7 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
       done.accept(taken);
       if (keep != null) {
         try (var bar = cluster.context().progress(ProgressActivity.STEPS)) {
-          place.expire(kind, taken.takenAt().minus(keep), bar);
+          place.expire(kind, expiryTime(taken.takenAt()).minus(keep), bar);
         }
       }
     }
@@ -237,5 +238,16 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
       case EARLIER_CONTENT -> "earlier content of " + found.volume();
       case ROLLED_BACK -> "data written to %s after a rollback".formatted(found.volume());
     };
+  }
+
+  /// Returns the time from which the age of backups is measured, so that a clock that is ahead,
+  /// here or on the whole cluster, deletes none early.
+  private Instant expiryTime(Instant local) throws StorageSystemException {
+    try {
+      var earliest = cluster.administration().time().earliest();
+      return earliest.isBefore(local) ? earliest : local;
+    } catch (StorageSystemException.InvalidArgument _) {
+      return local; // the leader still runs 0.1.0
+    }
   }
 }

@@ -11,6 +11,8 @@ import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.SoftwareVersion;
+import io.lumeo.cluster.protocol.status.ClusterTime;
+import io.lumeo.cluster.protocol.status.PendingRenewal;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
@@ -18,10 +20,12 @@ import io.lumeo.service.ServiceContext;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /// Inspects a cluster and changes its nodes. A change returns when the masters have accepted it;
 /// [#status] shows the work that follows.
@@ -217,6 +221,81 @@ public record ClusterService(SelectedCluster cluster) {
           cluster.administration().revoke(peer);
           return peer;
         });
+  }
+
+  /// Lists the nodes whose certificates have expired and that await approval.
+  ///
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  public List<PendingRenewal> pendingRenewals() throws StorageSystemException {
+    return cluster.administration().pendingRenewals();
+  }
+
+  /// Approves new certificates after confirmation, and returns the approved requests.
+  ///
+  /// @param ids the requests to approve; empty for all that are not contested
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws IOException if the caller declines or the audit log cannot be written
+  public List<PendingRenewal> approveRenewals(List<String> ids)
+      throws StorageSystemException, IOException {
+    var pending = pendingRenewals();
+    for (var id : ids) {
+      if (pending.stream().noneMatch(it -> it.id().equals(id))) {
+        throw new StorageSystemException.NotFound(
+            "request '%s' is not pending; copy its ID from the node's log"
+                .formatted(HumanFormat.sanitize(id)));
+      }
+    }
+    var contested = pending.stream().filter(PendingRenewal::contested).toList();
+    if (ids.isEmpty() && !contested.isEmpty()) {
+      cluster
+          .context()
+          .warn(
+              "skipping %s: several processes claim to be the same node; approve the request ID in the real node's log"
+                  .formatted(describe(contested)));
+    }
+    var chosen =
+        pending.stream()
+            .filter(it -> ids.isEmpty() ? !it.contested() : ids.contains(it.id()))
+            .toList();
+    if (chosen.isEmpty()) {
+      return chosen;
+    }
+    cluster.context().confirm("new certificates will be issued to " + describe(chosen));
+    return cluster.change(
+        "cluster.change",
+        "cluster",
+        "approve new certificates for " + describe(chosen),
+        () -> cluster.administration().approve(chosen));
+  }
+
+  /// Names the node and the origin of each request.
+  public static String describe(List<PendingRenewal> renewals) {
+    return renewals.stream()
+        .map(it ->
+            "%s %s at %s".formatted(JsonRecordMapper.enumName(it.role()), it.node(), it.address()))
+        .collect(Collectors.joining(", "));
+  }
+
+  /// Trusts the leader's clock after a jump, after confirmation.
+  ///
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws IOException if the caller declines or the audit log cannot be written
+  public ClusterTime acceptClock() throws StorageSystemException, IOException {
+    var time = cluster.administration().time();
+    if (time.isTrusted()) {
+      return time;
+    }
+    var wall = time.wall().truncatedTo(ChronoUnit.SECONDS);
+    cluster
+        .context()
+        .confirm(
+            "the leader's time %s will be trusted, and all files and versions that have expired by then will be deleted"
+                .formatted(wall));
+    return cluster.change(
+        "cluster.change",
+        "cluster",
+        "accept the time " + wall,
+        () -> cluster.administration().acceptClock(wall));
   }
 
   /// Restarts the nodes one at a time, while the cluster stays healthy.

@@ -17,6 +17,9 @@ public record RemedyCommandTarget(List<String> options, HostShell shell) {
 
   /// A copy of the remedy whose command reaches this system.
   public Remedy applyTo(Remedy remedy) {
+    if (remedy.action() == RemedyAction.ISSUE_CREDENTIALS) {
+      return remedy; // it runs on a master, and selects no system
+    }
     return remedy.action() == RemedyAction.RUN_PROGRAM
         ? remedy.mapArguments(shell::wrap)
         : remedy.withOptions(options);

@@ -82,7 +82,8 @@ final class FileGarbageCollector {
   }
 
   private CompletableFuture<Ack> expire(String after) {
-    var page = files().expiry(after, term.loop().now()).orElse(null);
+    var time = term.clock().now();
+    var page = time.isTrusted() ? files().expiry(after, time.wall()).orElse(null) : null;
     if (page == null) {
       return ClusterFutures.done();
     }
@@ -97,7 +98,8 @@ final class FileGarbageCollector {
   }
 
   private CompletableFuture<Ack> abortIdleUploads() {
-    var uploads = files().idleUploads(term.loop().now());
+    var time = term.clock().now();
+    var uploads = time.isTrusted() ? files().idleUploads(time.wall()) : List.<Long>of();
     return proposeAll(
         uploads.stream().map(id -> new ClusterFileChange.AbortUpload(id, true)).toList());
   }
@@ -140,9 +142,13 @@ final class FileGarbageCollector {
     return changes;
   }
 
+  /// A date far in the future came from a wrong clock, and must not postpone the encoding.
   private boolean isIdleAwaitingEncoding(FileMetadataView.UnsealedSegment unsealed) {
     return unsealed.segment().redundancy().erasureCoding() != null
-        && unsealed.writtenAt().plus(IDLE_SEAL_TIMEOUT).isBefore(term.loop().now());
+        && Duration.between(unsealed.writtenAt(), term.clock().now().latest())
+                .abs()
+                .compareTo(IDLE_SEAL_TIMEOUT)
+            > 0;
   }
 
   private CompletableFuture<Ack> proposeAll(List<? extends ClusterFileChange> changes) {
@@ -152,7 +158,7 @@ final class FileGarbageCollector {
   /// Ignores rejections, which only mean that a concurrent change won.
   private CompletableFuture<Ack> propose(ClusterFileChange change) {
     return ClusterFutures.recover(
-        term.commit(new ClusterMetadataCommand.ChangeFiles(0, change, term.loop().now())),
+        term.commit(new ClusterMetadataCommand.ChangeFiles(0, change, term.clock().timeOf(change))),
         failure ->
             failure.code() == Code.NOT_LEADER ? failedFuture(failure) : ClusterFutures.done());
   }

@@ -95,7 +95,7 @@ public final class FileRequestHandler {
 
   private CompletableFuture<ClusterFileRequest.ChangeReply> change(
       long id, ClusterFileChange change) {
-    var at = term.loop().now();
+    var at = term.clock().timeOf(change);
     return term.propose(new ClusterMetadataCommand.ChangeFiles(id, change, at))
         .thenApply(applied -> {
           long createdId = applied.pids().getFirst();

@@ -44,7 +44,8 @@ final class FileSegmentAllocator {
       }
     }
     var create = new ClusterFileChange.CreateSegment(request.redundancy());
-    return term.propose(new ClusterMetadataCommand.ChangeFiles(0, create, term.loop().now()))
+    return term.propose(
+            new ClusterMetadataCommand.ChangeFiles(0, create, term.clock().now().latest()))
         .thenApply(applied -> reserve(applied.commandIndex()));
   }
 

@@ -92,6 +92,9 @@ public final class AdminRequestHandler {
       case ClusterAdminRequest.Revoke(var peer) -> new NodeEnrollmentService(term).revoke(peer);
       case ClusterAdminRequest.ListEnrolledPeers(var known) ->
           completedFuture(new NodeEnrollmentService(term).list(known));
+      case ClusterAdminRequest.CertificateRequest<?> it -> term.certificates().handle(it);
+      case ClusterAdminRequest.GetTime _ -> completedFuture(term.clock().now());
+      case ClusterAdminRequest.AcceptClock(var wall) -> term.clock().accept(wall);
       case ClusterAdminRequest.AddToken token -> addToken(term, token);
       case ClusterAdminRequest.BackupRequest<?> backupRequest ->
           backupHandler.handle(backupRequest);
@@ -106,7 +109,7 @@ public final class AdminRequestHandler {
           "the token lifetime must be positive and at most %d days, for example 1h"
               .formatted(MAX_TOKEN_DAYS));
     }
-    var expires = term.loop().now().plus(token.validFor());
+    var expires = term.clock().refresh().wall().plus(token.validFor());
     return term.commit(
         new ClusterMetadataCommand.AddToken(token.secretHash(), token.role(), expires));
   }

@@ -71,6 +71,7 @@ final class ClusterActiveLeader {
       MasterMetadataRollbackDetector rollbackDetector,
       DuplicateDatanodeDetector duplicateDetector) {
     this.term = term;
+    term.schedulePeriodic(term.timings().scan(), term.clock()::refresh);
     detector = new FailureDetector(term);
     this.gatewayRegistry = gatewayRegistry;
     this.rollbackDetector = rollbackDetector;

@@ -3,6 +3,7 @@ package io.lumeo.cluster.master.leader;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.lumeo.cluster.master.Master;
+import io.lumeo.cluster.master.membership.CertificateExpiryTracker;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ClusterMetadataCommandResult;
 import io.lumeo.cluster.metadata.ClusterState;
@@ -16,6 +17,7 @@ import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.RpcTransport;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -44,6 +46,8 @@ public final class LeaderTermContext {
   private final ProposalBatcher proposalBatcher;
   private final LeadershipVerifier leadershipVerifier;
   private final Set<ConditionWaiter> waiters = new LinkedHashSet<>();
+  private final ClusterClock clock;
+  private final CertificateExpiryTracker certificates;
   private boolean ended;
 
   public LeaderTermContext(
@@ -62,6 +66,8 @@ public final class LeaderTermContext {
     this.memoryLimiter = new MetadataMemoryLimiter(state, settings.metadataLimitBytes());
     this.proposalBatcher = new ProposalBatcher(this, settings);
     this.leadershipVerifier = new LeadershipVerifier(this);
+    this.clock = new ClusterClock(this);
+    this.certificates = new CertificateExpiryTracker(this);
   }
 
   public void end() {
@@ -78,6 +84,15 @@ public final class LeaderTermContext {
 
   public EventLoop loop() {
     return loop;
+  }
+
+  /// Returns the source of all dates that decide what expires.
+  public ClusterClock clock() {
+    return clock;
+  }
+
+  public CertificateExpiryTracker certificates() {
+    return certificates;
   }
 
   public ReplicatedLog log() {
@@ -101,6 +116,13 @@ public final class LeaderTermContext {
   /// Like [#propose], but discards the result.
   public CompletableFuture<Ack> commit(ClusterMetadataCommand command) {
     return propose(command).thenApply(_ -> Ack.OK);
+  }
+
+  /// Sets a replicated property. Fails with `STALE` if another change to it is under way.
+  public CompletableFuture<Ack> setProperty(String key, String value) {
+    var change =
+        new ClusterFileChange.SetProperty(key, state.files().property(key).orElse(null), value);
+    return commit(new ClusterMetadataCommand.ChangeFiles(0, change, loop.now()));
   }
 
   /// Succeeds if the state includes every command that any leader applied before this call.

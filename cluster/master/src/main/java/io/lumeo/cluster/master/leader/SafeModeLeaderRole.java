@@ -18,6 +18,7 @@ import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
+import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.problem.Problem;
 import java.util.HashMap;
@@ -72,7 +73,15 @@ public final class SafeModeLeaderRole implements LeaderRole {
                 () -> isServing() || markers.witness().isPresent(), term.timings().heartbeat());
     return ready.thenCompose(_ ->
         (leader == null ? handleInSafeMode(request) : leader.handle(from, request))
-            .thenApply(Record.class::cast));
+            .thenApply(this::withDateProblems));
+  }
+
+  private Record withDateProblems(Record reply) {
+    return reply instanceof ClusterStatus status
+        ? status
+            .withAddedProblems(term.certificates().problems())
+            .withAddedProblems(term.clock().problem().stream().toList())
+        : reply;
   }
 
   public boolean isServing() {
@@ -102,6 +111,9 @@ public final class SafeModeLeaderRole implements LeaderRole {
       case ClusterAdminRequest.ListEnrolledPeers(var known) ->
           completedFuture(new NodeEnrollmentService(term).list(known));
       case ClusterAdminRequest.Revoke(var peer) -> new NodeEnrollmentService(term).revoke(peer);
+      case ClusterAdminRequest.CertificateRequest<?> it -> term.certificates().handle(it);
+      case ClusterAdminRequest.GetTime _ -> completedFuture(term.clock().now());
+      case ClusterAdminRequest.AcceptClock(var wall) -> term.clock().accept(wall);
       case ClusterAdminRequest.AddToken token -> AdminRequestHandler.addToken(term, token);
       case ClusterAdminRequest.AddMaster(var member) -> membership.addMaster(member);
       case ClusterAdminRequest.RemoveMaster(var node) -> membership.removeMaster(node);

@@ -104,7 +104,7 @@ public final class VolumeChangeCoordinator {
   private CompletableFuture<Ack> commit(ClusterAdminRequest.Submit request) {
     return term.commit(
         new ClusterMetadataCommand.ChangeVolumes(
-            request.id(), request.change(), term.loop().now()));
+            request.id(), request.change(), term.clock().now().latest()));
   }
 
   private CompletableFuture<Ack> recall(Stream<String> volumes, long startNanos) {

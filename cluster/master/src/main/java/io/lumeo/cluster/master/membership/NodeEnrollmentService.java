@@ -5,11 +5,13 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.status.EnrolledPeer;
+import io.lumeo.problem.RemedyAction;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -18,7 +20,20 @@ public record NodeEnrollmentService(LeaderTermContext term) {
   /// Redeems a token. Callers are unauthenticated, so an invalid token must not reach the log. It
   /// is checked again afterwards, because a revocation may have been applied right after it.
   public CompletableFuture<EnrolledPeer> redeem(ClusterMetadataCommand.RedeemToken command) {
+    term.clock().refresh();
     return check(command).thenCompose(_ -> term.commit(command)).thenCompose(_ -> check(command));
+  }
+
+  /// See [io.lumeo.cluster.protocol.CertificateAuthorizer#authorizeRenewal].
+  public CompletableFuture<Ack> authorizeRenewal() {
+    return term.clock().now().isSetBack()
+        ? ClusterException.failure(
+            ClusterException.Code.REFUSED,
+            "the leader's clock was set back",
+            RemedyAction.ACCEPT_CLOCK
+                .of()
+                .withInstruction("correct it, or confirm it with '{command}'"))
+        : completedFuture(Ack.OK);
   }
 
   public CompletableFuture<ClusterAdminRequest.EnrolledPeerList> revoke(PeerIdentity peer) {

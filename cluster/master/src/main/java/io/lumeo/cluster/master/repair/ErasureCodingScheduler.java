@@ -92,7 +92,7 @@ public final class ErasureCodingScheduler {
   }
 
   private CompletableFuture<Ack> begin(int limit) {
-    var page = state.stripes().dueSegments(cursor, SEGMENTS_PER_STEP, term.loop().now());
+    var page = state.stripes().dueSegments(cursor, SEGMENTS_PER_STEP, term.clock().now().latest());
     var begun = new ArrayList<CompletableFuture<Ack>>();
     for (var due : page.commands().entrySet()) {
       if (rejections.getOrDefault(due.getValue().volume(), 0) >= MAX_REJECTIONS) {

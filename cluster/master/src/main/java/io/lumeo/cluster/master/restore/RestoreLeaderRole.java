@@ -99,6 +99,7 @@ public final class RestoreLeaderRole implements LeaderRole {
       case MasterRequest.Heartbeat beat ->
           duplicateDetector.check(beat.status()).thenCompose(_ -> heartbeat(beat.status()));
       case ClusterAdminRequest.Restore(var excluded) -> report(excluded);
+      case ClusterAdminRequest.CertificateRequest<?> it -> term.certificates().handle(it);
       case ClusterAdminRequest.AddToken token -> AdminRequestHandler.addToken(term, token);
       default ->
           ClusterException.failure(

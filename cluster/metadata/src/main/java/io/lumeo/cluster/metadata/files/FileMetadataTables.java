@@ -198,7 +198,7 @@ public final class FileMetadataTables {
         || !properties(S3PropertyKeys.LIFECYCLE).isEmpty();
   }
 
-  SortedMap<String, String> properties(String prefix) {
+  public SortedMap<String, String> properties(String prefix) {
     return properties.subMap(prefix, ClusterFilePaths.prefixUpperBound(prefix));
   }
 

@@ -48,6 +48,8 @@ final class ObjectLockPolicy {
     var retention =
         activeRetention(metadata)
             .or(() -> S3PropertyKeys.decode(config, ObjectLockConfig.class).defaultRetention(now))
+            // It may only appear to have ended, if the clock is ahead.
+            .or(() -> S3ObjectMetadata.retention(metadata))
             .orElse(null);
     return S3ObjectMetadata.withRetention(metadata, retention);
   }

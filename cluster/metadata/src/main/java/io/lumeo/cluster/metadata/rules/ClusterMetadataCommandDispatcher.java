@@ -59,6 +59,8 @@ public final class ClusterMetadataCommandDispatcher {
           execute(() -> new MembershipCommandHandler(tables).addToken(c));
       case ClusterMetadataCommand.RedeemToken c ->
           execute(() -> new MembershipCommandHandler(tables).redeemToken(c));
+      case ClusterMetadataCommand.RevokeTokens _ ->
+          execute(() -> new MembershipCommandHandler(tables).revokeTokens());
       case ClusterMetadataCommand.RevokePeer c ->
           execute(() -> new MembershipCommandHandler(tables).revoke(c));
       case ClusterMetadataCommand.SetRepair c ->

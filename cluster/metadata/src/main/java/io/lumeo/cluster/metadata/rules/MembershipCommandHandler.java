@@ -156,6 +156,11 @@ public final class MembershipCommandHandler {
     });
   }
 
+  void revokeTokens() {
+    tables.tokens.replaceAll((_, token) ->
+        new ClusterMetadataTables.JoinTokenRow(token.role(), token.expires(), REVOKED));
+  }
+
   private static String redeemerId(ClusterMetadataCommand.RedeemToken command) {
     return command.node().id() + "/" + command.keyHash();
   }

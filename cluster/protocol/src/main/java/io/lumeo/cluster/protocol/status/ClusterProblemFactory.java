@@ -6,6 +6,8 @@ import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Map;
 import java.util.Objects;
 
@@ -40,6 +42,36 @@ public final class ClusterProblemFactory {
 
   public static Problem datanodeFileSystemFull(String disk, String node) {
     return problem(ProblemCode.DATANODE_FILE_SYSTEM_FULL, Map.of("disk", disk, "node", node));
+  }
+
+  public static Problem renewalsPending(String nodes) {
+    return problem(
+        ProblemCode.RENEWALS_PENDING, Map.of("nodes", nodes), RemedyAction.APPROVE_RENEWALS.of());
+  }
+
+  public static Problem nodeCertificateExpiring(String node, Instant time) {
+    return problem(
+        ProblemCode.NODE_CERTIFICATE_EXPIRING, Map.of("node", node, "time", format(time)));
+  }
+
+  public static Problem adminCertificateExpiring(String name, Instant time) {
+    return problem(
+        ProblemCode.ADMIN_CERTIFICATE_EXPIRING, Map.of("node", name, "time", format(time)));
+  }
+
+  public static Problem caCertificateExpiring(Instant from, Instant time) {
+    return problem(
+        ProblemCode.CA_CERTIFICATE_EXPIRING,
+        Map.of("from", format(from), "time", format(time)),
+        RemedyAction.ISSUE_CREDENTIALS.of());
+  }
+
+  /// @param mayBeDowntime whether the jump is small enough to be accepted automatically
+  public static Problem clockJumped(String master, ClusterTime time, boolean mayBeDowntime) {
+    return problem(
+        mayBeDowntime ? ProblemCode.EXPIRY_DELAYED : ProblemCode.CLOCK_JUMPED,
+        Map.of("node", master, "time", format(time.wall()), "expected", format(time.expected())),
+        RemedyAction.ACCEPT_CLOCK.of());
   }
 
   public static Problem masterDown(String node) {
@@ -158,5 +190,9 @@ public final class ClusterProblemFactory {
     return problem.withRemedies(
         MessageCatalog.remedy(code, problem.arguments()).map(remedy::withInstruction).stream()
             .toList());
+  }
+
+  private static String format(Instant time) {
+    return time.truncatedTo(ChronoUnit.SECONDS).toString();
   }
 }

@@ -5,9 +5,11 @@ import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.SoftwareVersion;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Severity;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -74,6 +76,13 @@ public record ClusterStatus(
         .filter(problem -> problem.code() == ProblemCode.HEARTBEATS_MISSING)
         .map(Problem::subject)
         .toList();
+  }
+
+  /// Returns this status with more problems: critical ones first, and the others last.
+  public ClusterStatus withAddedProblems(List<Problem> added) {
+    var all = new ArrayList<>(problems);
+    added.forEach(it -> all.add(it.severity() == Severity.CRITICAL ? 0 : all.size(), it));
+    return added.isEmpty() ? this : JsonRecordMapper.with(this, "problems", List.copyOf(all));
   }
 
   /// The first of the [#problems] with this code.

@@ -1,0 +1,27 @@
+package io.lumeo.cluster.protocol.status;
+
+import java.time.Instant;
+
+/// The leader's two estimates of the time. They are equal unless its clock has jumped.
+///
+/// @param wall the leader's wall clock
+/// @param expected the last trusted time, plus the time that the cluster has run since
+public record ClusterTime(Instant wall, Instant expected) {
+  public boolean isTrusted() {
+    return wall.equals(expected);
+  }
+
+  public boolean isSetBack() {
+    return wall.isBefore(expected);
+  }
+
+  /// The time by which to decide that something may be deleted.
+  public Instant earliest() {
+    return isSetBack() ? wall : expected;
+  }
+
+  /// The time with which to date something new, so that it cannot expire early.
+  public Instant latest() {
+    return isSetBack() ? expected : wall;
+  }
+}
