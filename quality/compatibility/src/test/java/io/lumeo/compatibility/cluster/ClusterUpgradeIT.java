@@ -66,7 +66,7 @@ class ClusterUpgradeIT {
   void keepLogs(TestInfo test) throws IOException {
     var logs = Path.of("target", "upgrade", test.getTestMethod().orElseThrow().getName());
     try (var files = Files.walk(directory)) {
-      for (var log : files.filter(file -> file.toString().endsWith(".log")).toList()) {
+      for (var log : files.filter(file -> file.getParent().endsWith("logs")).toList()) {
         var copy = logs.resolve(directory.relativize(log));
         Files.createDirectories(copy.getParent());
         Files.copy(log, copy, StandardCopyOption.REPLACE_EXISTING);
