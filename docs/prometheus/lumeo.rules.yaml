@@ -830,6 +830,16 @@ groups:
           summary: "Data has no current replica online: {{ $labels.object }} on {{ $labels.host }}"
           description: "The data cannot be read or written until one of its datanodes returns."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
+      - alert: WritesBlocked
+        expr: "lumeo_problem{code=\"writes-blocked\"} >= 1"
+        for: "120s"
+        labels:
+          severity: critical
+          threshold: "1"
+        annotations:
+          summary: "Writes wait for replicas: {{ $labels.object }} on {{ $labels.host }}"
+          description: "Fewer replicas than min-replicas are available, so writes wait until a datanode returns or repair adds a replica. Reads continue."
+          next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: NodeDown
         expr: "lumeo_problem{code=\"node-down\"} >= 1"
         for: "120s"
@@ -947,8 +957,8 @@ groups:
           severity: warning
           threshold: "1"
         annotations:
-          summary: "A pool keeps too few replicas: {{ $labels.object }} on {{ $labels.host }}"
-          description: "If the pool has only two replicas, or accepts writes with only one replica online, a failure during a repair can lose data."
+          summary: "Data may have too few replicas: {{ $labels.object }} on {{ $labels.host }}"
+          description: "If data has only two replicas, or is written with only one replica online, a failure during a repair can lose it."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: FlagLeftSet
         expr: "lumeo_problem{code=\"flag-left-set\"} >= 1"

@@ -563,6 +563,8 @@ export const en = {
     lock: 'Lock',
     unlock: 'Unlock',
     tagsOf: (name: string): string => `Tags of ${name}`,
+    replicas: 'Replicas',
+    replicasOf: (name: string): string => `Replicas of ${name}`,
     store: 'Snapshot store size, in percent of the volume',
     storeHint: 'The snapshot becomes invalid when its store is full. You can extend the store later.',
     sizeNow: (size: string): string => `The current size is ${size}.`,

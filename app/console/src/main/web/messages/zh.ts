@@ -550,6 +550,8 @@ export const zh: Messages = {
     lock: '锁定',
     unlock: '解锁',
     tagsOf: (name) => `${name} 的标签`,
+    replicas: '副本',
+    replicasOf: (name) => `${name} 的副本`,
     store: '为变化保留的空间，占卷的百分比',
     storeHint: '用满后快照会丢失。在此之前可以扩大。',
     sizeNow: (size) => `当前为 ${size}。`,

@@ -196,6 +196,30 @@ export function SetTags({ volume, onClose }: OfVolume) {
   );
 }
 
+const REPLICA_OPTIONS = ['replicas', 'min-replicas'];
+
+/** The options of a pool that can be changed on an existing volume. */
+export function replicaOptions(pool: Pool | undefined): VolumeOption[] {
+  return (pool?.volumeOptions ?? []).filter(({ name }) => REPLICA_OPTIONS.includes(name));
+}
+
+export function SetReplicas({ volume, declared, onClose }: OfVolume & { declared: VolumeOption[] }) {
+  const { t } = useMessages();
+  const [options, setOptions] = useState<Record<string, string>>({});
+  return (
+    <PlanDialog
+      title={t.changes.replicasOf(volume.name)}
+      action={t.save}
+      wish={Object.keys(options).length === 0 ? null : { method: 'PATCH', path: pathOf(volume), body: { options } }}
+      onClose={onClose}
+    >
+      {declared.map((option) => (
+        <OptionField key={option.name} option={option} value={options[option.name] ?? ''} onChange={(value) => setOptions({ ...options, [option.name]: value })} />
+      ))}
+    </PlanDialog>
+  );
+}
+
 /** A change that needs no input. */
 export function Simple({ volume, verb, action, onClose }: OfVolume & { verb: string; action: string }) {
   const { t } = useMessages();

@@ -16,7 +16,7 @@ import type { Located } from '../storage.ts';
 import { addressOf, at, commandOn, driveOf, find, isDirectory, pageOf, useStorage, useSystem } from '../storage.ts';
 import { useMessages } from '../messages/index.ts';
 import { AlertsOf } from './alerts.tsx';
-import { Clone, Delete, GrowVolume, Rename, RollBack, SetTags, Simple, TakeSnapshot, canGrow, canSnapshot } from './changes.tsx';
+import { Clone, Delete, GrowVolume, Rename, RollBack, SetReplicas, SetTags, Simple, TakeSnapshot, canGrow, canSnapshot, replicaOptions } from './changes.tsx';
 import { SpaceExplanation, canExplain } from './explanation.tsx';
 import { FileSystemSection } from './file-system.tsx';
 import { RetentionSection } from './retention.tsx';
@@ -57,6 +57,7 @@ function Actions({ volume, all }: Of & { all: Located<Volume>[] }) {
   const { isSnapshot, isUnlocked, capabilities } = volume;
   const target = isSnapshot ? all.find((each) => each.uuid === volume.originUuid && !each.isSnapshot) : volume;
   const snapshots = (isSnapshot ? [volume] : relatives(all, volume)).filter((each) => each.capabilities.includes('roll-back'));
+  const declared = replicaOptions(find(useStorage('pools', volume.system).data, volume.poolUuid));
   // The key closes an open Lock when another user locks: it would turn into Unlock.
   const simple = (verb: string, action: string) => (
     <Opener key={verb} label={action} dialog={(onClose) => <Simple volume={volume} verb={verb} action={action} onClose={onClose} />} />
@@ -76,6 +77,9 @@ function Actions({ volume, all }: Of & { all: Located<Volume>[] }) {
       {canGrow(volume) && <Opener label={t.actions.grow} dialog={(onClose) => <GrowVolume volume={volume} onClose={onClose} />} />}
       {capabilities.includes('trim') && simple('trim', t.actions.trim)}
       {!isSnapshot && isUnlocked !== null && (isUnlocked ? simple('lock', t.changes.lock) : simple('unlock', t.changes.unlock))}
+      {!isSnapshot && declared.length > 0 && (
+        <Opener label={t.changes.replicas} dialog={(onClose) => <SetReplicas volume={volume} declared={declared} onClose={onClose} />} />
+      )}
       {!isSnapshot && <MoveButton volume={volume} />}
       <Opener label={t.changes.rename} dialog={(onClose) => <Rename volume={volume} onClose={onClose} />} />
       <Opener label={t.tags} dialog={(onClose) => <SetTags volume={volume} onClose={onClose} />} />

@@ -67,6 +67,8 @@ public final class CliCommandFormatter implements RemedyCommandFormatter {
       case UNMOUNT_VOLUME -> "volume umount {name} --dir {directory}";
       case REMOUNT_VOLUME -> "volume mount {name} {path}";
       case RESIZE_VOLUME -> "volume resize {name} {size}";
+      case SET_VOLUME_OPTION -> "volume set {name} --option {option}";
+      case SET_DIRECTORY_MIN_REPLICAS -> "client rule {path} --min-replicas {count}";
       case TRIM_VOLUME -> "volume trim {name}";
       case TRASH_VOLUME -> "volume delete {name} --keep-for {time}";
       case DELETE_VOLUME -> "volume delete {name} --now";
@@ -138,6 +140,7 @@ public final class CliCommandFormatter implements RemedyCommandFormatter {
       case RECOVER_FILES -> "cluster recover-files";
       case EXPLAIN_MASTER_EXPORT -> "cluster export-master --help";
       case EXPLAIN_SALVAGE -> "cluster salvage --help";
+      case MOVE_MASTERS -> "cluster move-masters {move} --config {file}";
       case RESOLVE_DISKS -> "cluster resolve-disks";
       case LIMIT_REPAIR -> "cluster repair --limit {rate}";
       case DECOMMISSION_NODE -> "cluster decommission {node}";

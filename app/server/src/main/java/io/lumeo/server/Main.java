@@ -14,6 +14,7 @@ import io.lumeo.server.cluster.ClusterCredentialsCommand;
 import io.lumeo.server.cluster.ClusterExportMasterCommand;
 import io.lumeo.server.cluster.ClusterInitCommand;
 import io.lumeo.server.cluster.ClusterJoinCommand;
+import io.lumeo.server.cluster.ClusterMoveMastersCommand;
 import io.lumeo.server.cluster.ClusterNodeCommand;
 import io.lumeo.server.cluster.ClusterResolveDisksCommand;
 import io.lumeo.server.cluster.ClusterRestoreDataCommand;
@@ -114,6 +115,10 @@ public final class Main {
             "cluster restore-data",
             "Restore a stopped datanode's disks from a data backup.",
             () -> new ClusterRestoreDataCommand(environment, console)),
+        new SubcommandDefinition(
+            "cluster move-masters",
+            "Tell the master on this machine the new addresses of masters.",
+            () -> new ClusterMoveMastersCommand(console)),
         new SubcommandDefinition(
             "cluster resolve-disks",
             "Recover a stopped datanode whose disks were reverted to older data.",

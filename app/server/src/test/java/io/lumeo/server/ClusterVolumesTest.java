@@ -385,7 +385,7 @@ class ClusterVolumesTest {
 
   @Test
   void tenThousandVolumesAreOneInventory() throws Exception {
-    var options = new ClusterVolumeChange.Options(3, 1, false, null, false);
+    var options = ClusterVolumeChange.Options.thin(3);
     cluster.submit(
         IntStream.range(0, 10_000)
             .<ClusterVolumeChange>mapToObj(i ->

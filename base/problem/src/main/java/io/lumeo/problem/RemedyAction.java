@@ -120,7 +120,10 @@ public enum RemedyAction {
   END_MAINTENANCE("node"),
   APPROVE_RENEWALS,
   ISSUE_CREDENTIALS,
-  ACCEPT_CLOCK;
+  ACCEPT_CLOCK,
+  SET_VOLUME_OPTION("name", "option"),
+  SET_DIRECTORY_MIN_REPLICAS("path", "count"),
+  MOVE_MASTERS("move", "file");
 
   @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
   private final List<String> parameters;

@@ -57,6 +57,7 @@ record CephPlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
       case Change.Delete c -> trash.delete(c);
       case Change.Activate c when c.active() ->
           builder.note("'%s' is already active", builder.requireUsable(c.volume()).name());
+      case Change.SetVolumeOptions _ -> throw VolumeOption.notChangeable();
       default -> throw unsupported(change);
     }
   }

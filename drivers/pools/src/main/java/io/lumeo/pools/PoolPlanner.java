@@ -84,6 +84,7 @@ final class PoolPlanner {
       case Change.Purge c -> trash.purge(c);
       case Change.Delete c -> trash.delete(c);
       case Change.ShrinkVolume c -> shrinkVolume(c);
+      case Change.SetVolumeOptions _ -> throw VolumeOption.notChangeable();
       case Change.SetQuota c -> setQuota(c);
 
       case SetPoolOptions c -> setOptions(c);

@@ -77,7 +77,7 @@ final class ErasureCodingFixture {
     Supplier<CompletableFuture<ClusterFileRequest.ChangeReply>> put =
         () ->
             client
-                .newUpload()
+                .newUpload(path)
                 .finish(
                     MemorySegment.ofArray(bytes),
                     new RedundancyPolicy(3, coding),

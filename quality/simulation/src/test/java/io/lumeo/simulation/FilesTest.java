@@ -299,7 +299,7 @@ class FilesTest {
         clients.on(
             gateway,
             client -> {
-              var draft = client.newUpload();
+              var draft = client.newUpload("");
               var span = MemorySegment.ofArray(bytes);
               return draft.append(span, RedundancyPolicy.DEFAULT).thenApply(_ -> draft);
             }));

@@ -13,6 +13,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.ReplicaCounts;
 import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.simulation.SimulatedCluster.Shape;
@@ -61,7 +62,8 @@ class FullDatanodesTest {
 
   @SeededTest(seeds = 3, nightly = 100)
   void oneDatanodeWithSpaceSufficesAndUnflushedWritesFollow(Random random) throws IOException {
-    var it = new ClusterScenario(random, Shape.SMALL, 1, thin(3));
+    var it =
+        new ClusterScenario(random, Shape.SMALL, 1, thin(3).withCounts(new ReplicaCounts(3, 1)));
     it.cluster.snapshot(VOLUME, "before");
     it.cluster.write(it.volume, it.blockBytes, it.blockBytes, 7);
     var full = it.extent(0).current();
@@ -77,7 +79,9 @@ class FullDatanodesTest {
 
   @SeededTest(seeds = 3, nightly = 100)
   void anEvictedReplicaWithFreeSpaceTakesOver(Random random) throws IOException {
-    var it = new ClusterScenario(random, Shape.SMALL.withNodes(3, 3, 2), 1, thin(3));
+    var it =
+        new ClusterScenario(
+            random, Shape.SMALL.withNodes(3, 3, 2), 1, thin(3).withCounts(new ReplicaCounts(3, 1)));
     var evicted = it.holder();
     it.cluster.snapshot(VOLUME, "before");
     it.store(evicted).fill();

@@ -17,6 +17,7 @@ import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.ReplicaCounts;
 import io.lumeo.simulation.SimulatedCluster.Shape;
 import io.lumeo.testing.SeededTest;
 import java.lang.foreign.MemorySegment;
@@ -128,7 +129,9 @@ class GatewayTest {
   @SeededTest(seeds = 3)
   void aDeadReplicaIsEvictedImmediatelyAndASilentOneAfterTwoSeconds(Random random)
       throws Exception {
-    var story = new ClusterScenario(random, THREE_DATANODES, 1, thin(3));
+    var story =
+        new ClusterScenario(
+            random, THREE_DATANODES, 1, thin(3).withCounts(new ReplicaCounts(3, 1)));
 
     story.cluster.kill("datanode-1");
     assertThat(timeOf(story, story.startWrite(0, 2))).isLessThan(seconds(0.3));

@@ -62,12 +62,26 @@ class LinearizableReadsTest {
     assertThat(asked).hasSize(4 + 2);
   }
 
+  @SeededTest(seeds = 1, nightly = 100)
+  void theLogConfirmsIfOlderFollowersRejectTheProbe(Random random) throws IOException {
+    var cluster = masters(random, 3);
+    cluster.intercept((from, _, request, service) ->
+        request instanceof ClusterAdminRequest.GetLeader
+            ? ClusterException.failure(ClusterException.Code.INVALID, "unknown request")
+            : service.handle(from, request));
+    int before = cluster.log.confirmations();
+
+    cluster.await(atLeader(cluster));
+
+    assertThat(cluster.log.confirmations()).isEqualTo(before + 1);
+  }
+
   /// As behind a firewall that lets only Raft through.
   @SeededTest(seeds = 1, nightly = 100)
   void theLogConfirmsIfTheFollowersDoNot(Random random) throws IOException {
     var cluster = masters(random, 3);
     cluster.intercept((from, _, request, service) ->
-        request instanceof ClusterAdminRequest.ListEnrolledPeers
+        request instanceof ClusterAdminRequest.GetLeader
             ? new CompletableFuture<>()
             : service.handle(from, request));
     int before = cluster.log.confirmations();

@@ -92,10 +92,7 @@ final class PlantedFaults {
           fault(
               "linearizable reads",
               "a follower of another leader counts toward the quorum",
-              new Edit(
-                  "master/leader/LeadershipVerifier",
-                  "one.code() == other.code() &&",
-                  "one.code() == other.code() ||")),
+              new Edit("master/leader/LeadershipVerifier", "node.equals(reply.leader())", "true")),
           fault(
               "linearizable reads",
               "a read joins a round that began before it",

@@ -23,6 +23,7 @@ import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.MasterClient;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ProtocolVersion;
+import io.lumeo.cluster.protocol.ReplicaCounts;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.ReplicatedLog.RaftMember;
 import io.lumeo.cluster.protocol.RpcHandler;
@@ -190,11 +191,12 @@ final class SimulatedCluster {
   }
 
   static ClusterVolumeChange.Options thin(int replicas) {
-    return new ClusterVolumeChange.Options(replicas, 1, false, null, false);
+    return ClusterVolumeChange.Options.thin(replicas);
   }
 
   static ClusterVolumeChange.Options thick(int replicas) {
-    return new ClusterVolumeChange.Options(replicas, 1, true, null, false);
+    return new ClusterVolumeChange.Options(
+        replicas, ReplicaCounts.of(replicas).minReplicas(), true, null, false);
   }
 
   // Processes

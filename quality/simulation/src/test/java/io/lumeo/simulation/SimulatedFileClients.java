@@ -71,7 +71,7 @@ final class SimulatedFileClients {
     return on(
         gateway,
         client -> {
-          var draft = client.newUpload();
+          var draft = client.newUpload("");
           var kept = redundancy.forFileSize(bytes.length);
           var all = MemorySegment.ofArray(bytes);
           int spanBytes = FileSpan.maxBytes(cluster.shape.geometry());

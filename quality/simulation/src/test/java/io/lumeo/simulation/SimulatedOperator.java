@@ -7,6 +7,7 @@ import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.ReplicaCounts;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,7 +44,7 @@ final class SimulatedOperator {
     var options =
         new ClusterVolumeChange.Options(
             replicas,
-            replicas > 1 && random.nextInt(8) == 0 ? 2 : 1,
+            minReplicas(replicas),
             random.nextInt(3) == 0,
             random.nextInt(4) == 0 ? pick(cluster.names(PeerIdentity.Role.DATANODE)) : null,
             cluster.shape.tierBytes() > 0 && random.nextInt(3) == 0);
@@ -59,6 +60,11 @@ final class SimulatedOperator {
     int dice = random.nextInt(all.size() < MOST_VOLUMES ? 12 : 5);
     if (volumes.isEmpty() || dice == 11) {
       var _ = create();
+    } else if (random.nextInt(6) == 0) {
+      int replicas = pick(List.of(1, 2, 3, 3));
+      submit(
+          new ClusterVolumeChange.SetReplicas(
+              pick(all).uuid(), new ReplicaCounts(replicas, minReplicas(replicas))));
     } else if (dice < 2) {
       delete(pick(all), volumes.size());
     } else if (dice < 4) {
@@ -113,6 +119,12 @@ final class SimulatedOperator {
 
   boolean isIdle() {
     return pending == 0;
+  }
+
+  private int minReplicas(int replicas) {
+    return random.nextInt(3) == 0
+        ? 1 + random.nextInt(Math.min(2, replicas))
+        : ReplicaCounts.of(replicas).minReplicas();
   }
 
   private void snapshot(List<VolumeInfo> volumes) {

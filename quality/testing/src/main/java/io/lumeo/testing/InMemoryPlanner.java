@@ -83,6 +83,7 @@ final class InMemoryPlanner {
       case Change.Delete c -> trash.delete(c).draft();
       case Change.CreateSnapshots c -> throw unsupported(c);
       case Change.ShrinkVolume c -> throw unsupported(c);
+      case Change.SetVolumeOptions _ -> throw VolumeOption.notChangeable();
       case Change.SetQuota c -> throw unsupported(c);
       case Change.SetPoolOptions c -> throw unsupported(c);
       case Change.SendPoolMessage c -> throw unsupported(c);

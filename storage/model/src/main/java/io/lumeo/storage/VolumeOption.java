@@ -62,6 +62,12 @@ public record VolumeOption(
     }
   }
 
+  /// The error of a driver without volume options for a [Change.SetVolumeOptions].
+  public static StorageSystemException.Unsupported notChangeable() {
+    return new StorageSystemException.Unsupported(
+        "this pool has no volume options to change; only the volumes of a cluster have their own replica counts");
+  }
+
   private static StorageSystemException.InvalidArgument unknown(
       String name, List<VolumeOption> known) {
     var shown = HumanFormat.sanitize(name);

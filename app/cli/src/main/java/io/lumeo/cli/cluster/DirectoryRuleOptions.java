@@ -42,8 +42,17 @@ final class DirectoryRuleOptions extends ClusterOptions {
       description = "How long to keep deleted files in the trash.")
   @Nullable Duration keepTrash;
 
-  @Option(names = "--replicas", paramLabel = "N", description = "Number of replicas: 1 to 3.")
+  @Option(
+      names = "--replicas",
+      paramLabel = "N",
+      description = "Number of replicas, also for existing files: 1 to 3.")
   @Nullable Integer replicas;
+
+  @Option(
+      names = "--min-replicas",
+      paramLabel = "N",
+      description = "Number of replicas that a write needs (initially 2 of 3, otherwise 1).")
+  @Nullable Integer minReplicas;
 
   @Option(
       names = "--erasure-coding",
@@ -78,6 +87,12 @@ final class DirectoryRuleOptions extends ClusterOptions {
         anyPrefix,
         remove,
         new DirectoryStorageRuleUpdate(
-            keepVersions, keepTrash, replicas, erasureCoding, erasureCodingAfter, minBytes));
+            keepVersions,
+            keepTrash,
+            replicas,
+            minReplicas,
+            erasureCoding,
+            erasureCodingAfter,
+            minBytes));
   }
 }

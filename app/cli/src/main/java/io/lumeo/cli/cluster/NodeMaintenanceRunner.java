@@ -29,7 +29,7 @@ record NodeMaintenanceRunner(ClusterService cluster, WaitOptions options, Result
             Boolean.TRUE.equals(seen.safeToStop())
                 ? Optional.empty()
                 : Optional.of(
-                    "do not stop %s yet: it has the only current replica of some extents"
+                    "do not stop %s yet: some extents have too few current replicas elsewhere"
                         .formatted(node)),
         "%s is in maintenance and can be stopped; every extent has a current replica elsewhere"
             .formatted(node));

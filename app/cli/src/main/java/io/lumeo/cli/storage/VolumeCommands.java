@@ -284,25 +284,30 @@ final class VolumeCommands {
     }
   }
 
-  @Command(name = "set", description = "Change the tags or quota of a volume or snapshot.")
+  @Command(
+      name = "set",
+      description = "Change the tags, quota or replicas of a volume or snapshot.")
   int set(
       @Mixin CliChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = StorageCommandRegistry.VOLUME)
           StorageAddress address,
       @Mixin TagChange tags,
+      @Mixin DriverOptions driverOptions,
       @Option(
               names = "--quota",
               paramLabel = "SIZE",
               description = "Maximum pool space that the volume may use; 0 for no limit.")
           @Nullable ByteSize quota)
       throws StorageSystemException, IOException {
-    if (tags.isEmpty() && quota == null) {
+    if (tags.isEmpty() && quota == null && driverOptions.values().isEmpty()) {
       throw new StorageException.InvalidArgument(
-          "specify --tag, --add-tag, --remove-tag or --quota");
+          "specify --tag, --add-tag, --remove-tag, --quota or --option");
     }
     var quotaBytes = quota == null ? null : quota.bytes();
     return session.print(
-        options, volumes(options).set(VolumeLookup.any(address), tags.edit(), quotaBytes));
+        options,
+        volumes(options)
+            .set(VolumeLookup.any(address), tags.edit(), quotaBytes, driverOptions.values()));
   }
 
   /// The options that change tags.

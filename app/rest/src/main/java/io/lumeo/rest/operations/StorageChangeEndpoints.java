@@ -42,7 +42,10 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -76,7 +79,11 @@ record StorageChangeEndpoints(StorageSystemRegistry systems) implements Endpoint
     return List.of(
         change("POST", VOLUMES, "creates an empty volume or a clone", this::createVolume)
             .consumes(HttpBodyType.one(VolumeCreateRequest.class)),
-        change("PATCH", VOLUME, "changes a volume's name, size, tags or quota", this::update)
+        change(
+                "PATCH",
+                VOLUME,
+                "changes a volume's name, size, tags, quota or options",
+                this::update)
             .consumes(HttpBodyType.one(VolumeUpdateRequest.class)),
         change("DELETE", VOLUME, "moves a volume to the trash", this::delete)
             .queryParam(KEEP_HOURS, "integer")
@@ -269,7 +276,11 @@ record StorageChangeEndpoints(StorageSystemRegistry systems) implements Endpoint
     }
     var tags =
         wanted.tags() == null ? null : new TagEdit(tags(wanted.tags()), List.of(), List.of());
-    return volumes.set(ref(call), tags, wanted.quotaBytes());
+    return volumes.set(
+        ref(call),
+        tags,
+        wanted.quotaBytes(),
+        new TreeMap<>(Objects.requireNonNullElse(wanted.options(), Map.of())));
   }
 
   private ChangeSetResult delete(ServiceContext context, RequestContext call)

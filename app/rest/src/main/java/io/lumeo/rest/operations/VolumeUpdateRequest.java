@@ -1,6 +1,7 @@
 package io.lumeo.rest.operations;
 
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -12,20 +13,27 @@ import org.jspecify.annotations.Nullable;
 /// @param shrink must be true to reduce the size; data beyond it is lost
 /// @param tags replaces all tags except Lumeo's reserved ones
 /// @param quotaBytes the limit on its pool usage; 0 for none
+/// @param options the pool's volume options to change: on a cluster, `replicas` and `min-replicas`
 public record VolumeUpdateRequest(
     @Nullable String name,
     @Nullable Long sizeBytes,
     @Nullable Boolean growFileSystem,
     @Nullable Boolean shrink,
     @Nullable List<String> tags,
-    @Nullable Long quotaBytes) {
+    @Nullable Long quotaBytes,
+    @Nullable Map<String, String> options) {
   public VolumeUpdateRequest {
-    if (Stream.of(name == null, sizeBytes == null, tags == null, quotaBytes == null)
+    if (Stream.of(
+                name == null,
+                sizeBytes == null,
+                tags == null,
+                quotaBytes == null,
+                options == null || options.isEmpty())
             .filter(none -> !none)
             .count()
         != 1) {
       throw new IllegalArgumentException(
-          "specify exactly one of name, sizeBytes, tags or quotaBytes");
+          "specify exactly one of name, sizeBytes, tags, quotaBytes or options");
     }
   }
 }

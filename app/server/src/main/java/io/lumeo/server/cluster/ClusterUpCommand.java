@@ -11,6 +11,7 @@ import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.node.PortChecker;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
+import io.lumeo.cluster.protocol.ReplicaCounts;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.server.LumeoServer;
 import io.lumeo.server.ServerAgentRuntime;
@@ -153,7 +154,12 @@ public final class ClusterUpCommand implements Callable<Integer> {
       if (call(admin, LIST).sequence() == 0) { // also if the first start was interrupted
         var uuid = UUID.randomUUID().toString();
         var options =
-            new ClusterVolumeChange.Options(3, 1, false, cluster.node("gateway-1").host(), false);
+            new ClusterVolumeChange.Options(
+                ReplicaCounts.DEFAULT.replicas(),
+                ReplicaCounts.DEFAULT.minReplicas(),
+                false,
+                cluster.node("gateway-1").host(),
+                false);
         var create =
             new ClusterVolumeChange.Create(
                 uuid,

@@ -68,7 +68,12 @@ public final class JsonRecordMapper {
     var type = RecordReflectionCache.of(item.getClass());
     var tree = new LinkedHashMap<String, @Nullable Object>();
     type.typeName().ifPresent(name -> tree.put(TYPE, name));
-    type.components().forEach((name, component) -> tree.put(name, toTree(component.valueIn(item))));
+    for (var component : type.componentList()) {
+      var value = component.valueIn(item);
+      if (value != null || !component.declaration().isAnnotationPresent(OmitIfNull.class)) {
+        tree.put(component.name(), toTree(value));
+      }
+    }
     return tree;
   }
 

@@ -29,6 +29,7 @@ public record DirectoryRuleRoutes(BlockingClusterClient calls) {
       String keepVersions,
       String keepTrash,
       int replicas,
+      int minReplicas,
       String erasureCoding,
       @Nullable String erasureCodingAfter,
       @Nullable Long erasureCodingMinBytes) {
@@ -39,6 +40,7 @@ public record DirectoryRuleRoutes(BlockingClusterClient calls) {
           text(rule.keepVersions()),
           text(rule.keepTrash()),
           rule.redundancy().replicas(),
+          rule.redundancy().counts().minReplicas(),
           erasureCoding == null ? "none" : erasureCoding.data() + "+" + erasureCoding.parity(),
           erasureCoding == null ? null : text(erasureCoding.after()),
           erasureCoding == null ? null : erasureCoding.minFileBytes());
@@ -64,7 +66,8 @@ public record DirectoryRuleRoutes(BlockingClusterClient calls) {
             .withQuery("prefix", PREFIX)
             .withQuery("keep_versions", "How long a replaced version is kept: 0s, 30d, forever.")
             .withQuery("keep_trash", "How long a deleted file is kept in the trash.")
-            .withQuery("replicas", "The number of replicas, 1 to 3.")
+            .withQuery("replicas", "The number of replicas, 1 to 3, also for existing files.")
+            .withQuery("min_replicas", "The number of replicas that a write needs.")
             .withQuery(
                 "erasure_coding", "Erasure coding as data+parity fragments, such as 6+3, or none.")
             .withQuery(
@@ -86,12 +89,14 @@ public record DirectoryRuleRoutes(BlockingClusterClient calls) {
   private DirectoryRuleResponse set(RequestContext request) throws IOException {
     var prefix = prefix(request);
     long replicas = request.number("replicas", 1, 3, -1);
+    long minReplicas = request.number("min_replicas", 1, 3, -1);
     long minBytes = request.number("erasure_coding_min_bytes", 0, Long.MAX_VALUE, -1);
     var edit =
         new DirectoryStorageRuleUpdate(
             durationParameter(request, "keep_versions"),
             durationParameter(request, "keep_trash"),
             replicas < 0 ? null : (int) replicas,
+            minReplicas < 0 ? null : (int) minReplicas,
             // A plus that was not encoded arrives as a space.
             request.query("erasure_coding").map(it -> it.replace(' ', '+')).orElse(null),
             durationParameter(request, "erasure_coding_after"),
@@ -99,7 +104,7 @@ public record DirectoryRuleRoutes(BlockingClusterClient calls) {
     var old = DirectoryStorageRule.of(prefix, rules());
     var rule = edit.applyTo(prefix, old);
     requireConfirmation(request, old, rule);
-    calls.applyChange(new ClusterFileChange.SetRule(rule));
+    calls.applyChange(edit.toChange(rule));
     return DirectoryRuleResponse.of(rule);
   }
 

@@ -17,7 +17,6 @@ import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.raftlog.segmented.LogSegment;
 import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
 import org.apache.ratis.statemachine.impl.SimpleStateMachineStorage;
-import org.apache.ratis.util.ProtoUtils;
 import org.apache.ratis.util.SizeInBytes;
 
 /// Rebuilds the state of a stopped master from its latest snapshot and its log, without a server.
@@ -41,7 +40,7 @@ final class OfflineRaftLogReader {
   }
 
   /// See [io.lumeo.cluster.network.ConsensusProvider#readOffline].
-  List<ReplicatedLog.RaftMember> read() throws IOException {
+  void read() throws IOException {
     var configuration = group.resolve("current/raft-meta.conf");
     if (Files.notExists(configuration)) {
       throw new StorageException.NotFound(
@@ -66,11 +65,6 @@ final class OfflineRaftLogReader {
         }
       }
     }
-    var peers =
-        LogEntryProto.parseFrom(Files.readAllBytes(configuration))
-            .getConfigurationEntry()
-            .getPeersList();
-    return RaftMembership.fromPeers(ProtoUtils.toRaftPeers(peers));
   }
 
   private void loadSnapshot() throws IOException {

@@ -12,8 +12,10 @@ import java.nio.file.Path;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.util.AtomicFileOutputStream;
+import org.apache.ratis.util.ProtoUtils;
 
 /// Converts between members and Ratis peers, and stores a cluster's initial membership.
 final class RaftMembership {
@@ -38,6 +40,16 @@ final class RaftMembership {
         ? JsonRecordMapper.listFromTree(
             Json.read(file.toString(), Files.readAllBytes(file)), RaftMember.class)
         : List.of();
+  }
+
+  /// Reads the last configuration that Ratis has stored, or else the initial members.
+  static List<RaftMember> readLatest(Path directory, String cluster) throws IOException {
+    var file = directory.resolve(cluster).resolve("current/raft-meta.conf");
+    if (Files.notExists(file)) {
+      return readInitial(directory);
+    }
+    var entry = LogEntryProto.parseFrom(Files.readAllBytes(file)).getConfigurationEntry();
+    return fromPeers(ProtoUtils.toRaftPeers(entry.getPeersList()));
   }
 
   /// Rejects values that Ratis would treat as a bug, which stops the leader. May block on a DNS

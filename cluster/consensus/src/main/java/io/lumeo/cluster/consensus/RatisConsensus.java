@@ -19,13 +19,30 @@ public final class RatisConsensus implements ConsensusProvider {
   public void bootstrap(Path directory, List<ReplicatedLog.RaftMember> members) throws IOException {
     Files.createDirectories(directory);
     new RaftDirectoryManifest(directory).clear();
+    new MovedMembersFile(directory).clear();
     RaftMembership.writeInitial(directory, members);
   }
 
   @Override
   public List<ReplicatedLog.RaftMember> readOffline(
       Path directory, String cluster, ReplicatedLog.StateMachine state) throws IOException {
-    return new OfflineRaftLogReader(directory, cluster, state).read();
+    new OfflineRaftLogReader(directory, cluster, state).read();
+    return readMembers(directory, cluster);
+  }
+
+  @Override
+  public List<ReplicatedLog.RaftMember> readMembers(Path directory, String cluster)
+      throws IOException {
+    return MovedMembersFile.apply(
+        new MovedMembersFile(directory).read(), RaftMembership.readLatest(directory, cluster));
+  }
+
+  @Override
+  public void moveMembers(Path directory, List<ReplicatedLog.RaftMember> moved) throws IOException {
+    for (var member : moved) {
+      RaftMembership.validate(member);
+    }
+    new MovedMembersFile(directory).add(moved);
   }
 
   @Override

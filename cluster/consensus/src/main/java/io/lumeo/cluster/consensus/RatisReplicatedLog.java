@@ -59,6 +59,8 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
   /// The retry interval for proposals that the [RaftLogSizeLimiter] defers.
   private static final Duration RETRY_DELAY = Duration.ofMillis(10);
 
+  private static final Duration ADDRESS_REFRESH_INTERVAL = Duration.ofMillis(500);
+
   static {
     ExitUtils.disableSystemExit(); // otherwise Ratis exits if its port is in use
   }
@@ -74,6 +76,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
   private final RaftLogSizeLimiter limiter;
   private final RaftServer server;
   private final RaftServer.Division division;
+  private final RaftPeerRouter router;
   private volatile boolean running;
 
   private final Map<Long, CompletableFuture<Object>> proposals = new HashMap<>();
@@ -123,6 +126,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
             .setOption(RaftStorage.StartupOption.RECOVER)
             .build();
     division = server.getDivision(group);
+    router = new RaftPeerRouter(division, settings.directory(), credentials.clusterUuid());
   }
 
   /// See [ConsensusProvider#open].
@@ -146,6 +150,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
       throw startupError(settings, e);
     }
     log.running = true;
+    log.runOnLoop(log::refreshAddresses);
     return log;
   }
 
@@ -200,7 +205,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
   public List<RaftMember> voters() {
     var configuration = division.getRaftConf();
     return configuration.getPreviousPeers().isEmpty()
-        ? RaftMembership.fromPeers(configuration.getCurrentPeers())
+        ? router.members(configuration.getCurrentPeers())
         : List.of();
   }
 
@@ -213,6 +218,8 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
           RaftMembership.validate(member);
         }
       }
+      router.refresh();
+      router.connect(members);
       var request =
           new SetConfigurationRequest(
               client, self, group, callIds.incrementAndGet(), RaftMembership.toPeers(members));
@@ -260,6 +267,24 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
   /// interrupted. They therefore submit through a dedicated thread, which preserves the order.
   private void runOnLoop(Runnable task) {
     handoffExecutor.execute(() -> loop.execute(task));
+  }
+
+  private void refreshAddresses() {
+    if (running) {
+      loop.onComplete(
+          loop.runBlocking(() -> {
+            router.refresh();
+            return Ack.OK;
+          }),
+          _ -> loop.schedule(ADDRESS_REFRESH_INTERVAL, this::refreshAddresses),
+          failure -> {
+            LOG.log(
+                Level.WARNING,
+                "cannot update the addresses of the masters: {0}",
+                failure.getMessage());
+            loop.schedule(ADDRESS_REFRESH_INTERVAL.multipliedBy(20), this::refreshAddresses);
+          });
+    }
   }
 
   private RaftServer.Division division() {
@@ -337,7 +362,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
   }
 
   private List<RaftMember> members() {
-    return RaftMembership.fromPeers(division.getRaftConf().getCurrentPeers());
+    return router.members(division.getRaftConf().getCurrentPeers());
   }
 
   private List<String> unresponsiveMembers() {
@@ -366,7 +391,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
         : new ClusterException(
             Code.NOT_LEADER,
             "%s is not the leader; the leader is %s".formatted(self, leader),
-            peer.getClientAddress());
+            router.members(List.of(peer)).getFirst().address());
   }
 
   /// Saves the followers an election timeout. If the transfer fails, they hold a normal election.

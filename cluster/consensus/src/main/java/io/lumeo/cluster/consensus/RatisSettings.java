@@ -58,7 +58,11 @@ final class RatisSettings {
   static Parameters parameters(NodeCredentials credentials, RaftLogSizeLimiter limiter) {
     var parameters = new Parameters();
     GrpcConfigKeys.Server.setServicesCustomizer(
-        parameters, (server, _) -> server.intercept(new AppendBackpressureInterceptor(limiter)));
+        parameters,
+        (server, _) ->
+            server
+                .intercept(new AppendBackpressureInterceptor(limiter))
+                .intercept(new RaftRecipientInterceptor(credentials.peer().id())));
     GrpcConfigKeys.TLS.setConf(
         parameters,
         GrpcTlsConfig.newBuilder()

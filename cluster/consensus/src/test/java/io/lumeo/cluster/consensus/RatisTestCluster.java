@@ -40,6 +40,7 @@ final class RatisTestCluster implements AutoCloseable {
   private final CertificateAuthority authority;
   private final String address =
       "127.%d.%d.1".formatted(new Random().nextInt(1, 255), new Random().nextInt(256));
+  private final Map<String, Integer> ports = new TreeMap<>();
   private final Map<String, Server> servers = new TreeMap<>();
   private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
 
@@ -134,6 +135,11 @@ final class RatisTestCluster implements AutoCloseable {
     return new InetSocketAddress(address, port(name));
   }
 
+  /// Changes the port on which a server next starts.
+  void setPort(String name, int port) {
+    ports.put(name, port);
+  }
+
   void stop(String name) throws IOException {
     var server = servers.remove(name);
     server.log().close();
@@ -195,7 +201,7 @@ final class RatisTestCluster implements AutoCloseable {
     }
   }
 
-  private static int port(String name) {
-    return 19_100 + name.charAt(0) - 'a';
+  private int port(String name) {
+    return ports.getOrDefault(name, 19_100 + name.charAt(0) - 'a');
   }
 }

@@ -59,6 +59,7 @@ public final class AsyncFileClient {
   public CompletableFuture<ClusterFileRequest.ChangeReply> change(ClusterFileChange change) {
     var changed = context.change(change);
     return change instanceof ClusterFileChange.SetRule
+            || change instanceof ClusterFileChange.SetRuleReplicas
             || change instanceof ClusterFileChange.RemoveRule
             || change instanceof ClusterFileChange.EnableVersioning
             || change instanceof ClusterFileChange.EndVersioning
@@ -78,8 +79,9 @@ public final class AsyncFileClient {
     return rules.thenApply(all -> DirectoryStorageRule.of(path, all.rules()));
   }
 
-  public PendingUpload newUpload() {
-    return new PendingUpload(context, this::writer);
+  /// Begins an upload, which follows the replica counts of the rule for `path` if it has to wait.
+  public PendingUpload newUpload(String path) {
+    return new PendingUpload(context, this::writer, () -> rule(path));
   }
 
   /// Creates a reader. May be called from any thread.

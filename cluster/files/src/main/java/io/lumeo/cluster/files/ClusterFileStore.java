@@ -15,6 +15,7 @@ import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.ClusterFileStats;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRuleUpdate;
 import io.lumeo.cluster.protocol.files.FileListingPage;
 import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
@@ -365,6 +366,12 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
   }
 
   @Override
+  public void updateRule(DirectoryStorageRule rule, DirectoryStorageRuleUpdate edit)
+      throws IOException {
+    change(edit.toChange(rule));
+  }
+
+  @Override
   public void removeRule(String prefix) throws IOException {
     change(new ClusterFileChange.RemoveRule(prefix));
   }
@@ -477,7 +484,7 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
       throws IOException {
     prefetched.clear();
     var redundancy = bridge.call(() -> client.rule(name.path())).redundancy();
-    var pendingUpload = bridge.call(() -> completedFuture(client.newUpload()));
+    var pendingUpload = bridge.call(() -> completedFuture(client.newUpload(name.path())));
     var digest = EtagCalculator.digest();
     int spanBytes = FileSpan.maxBytes(client.geometry());
     CompletableFuture<?> earlier = completedFuture(Ack.OK);

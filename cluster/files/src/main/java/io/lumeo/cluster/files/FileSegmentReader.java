@@ -70,7 +70,7 @@ final class FileSegmentReader {
     for (var replica : replicas) {
       reads.add(
           FileClientContext.recover(
-              read(chunk, replica).thenApply(_ -> false),
+              read(chunk, replica).thenApply(bytes -> verify(chunk, replica, bytes, defects)),
               failure -> completedFuture(defects.add(toDefect(chunk, replica, failure)))));
     }
     return FileClientContext.all(reads).thenApply(_ -> defects);
@@ -84,16 +84,32 @@ final class FileSegmentReader {
     if (rest.isEmpty()) {
       return failedFuture(unreadable(chunk, defects, gone));
     }
-    return FileClientContext.recover(
-        read(chunk, rest.getFirst()),
+    var replica = rest.getFirst();
+    var others = rest.subList(1, rest.size());
+    var reply = read(chunk, replica);
+    return context.handle(
+        reply,
+        () ->
+            verify(chunk, replica, reply.resultNow(), defects)
+                ? reply
+                : read(chunk, others, defects, false),
         failure -> {
-          defects.add(toDefect(chunk, rest.getFirst(), failure));
-          return read(
-              chunk,
-              rest.subList(1, rest.size()),
-              defects,
-              gone && failure.code() == Code.NOT_FOUND);
+          defects.add(toDefect(chunk, replica, failure));
+          return read(chunk, others, defects, gone && failure.code() == Code.NOT_FOUND);
         });
+  }
+
+  /// Whether the bytes match the checksum from the upload. Adds a defect if they do not.
+  private static boolean verify(
+      ChecksummedFileChunk chunk,
+      ReplicaLocation replica,
+      MemorySegment bytes,
+      List<DamagedFileRange> defects) {
+    boolean intact = chunk.matches(bytes);
+    if (!intact) {
+      defects.add(DamagedFileRange.ofSilentDamage(chunk, replica.node(), UPLOAD_MISMATCH));
+    }
+    return intact;
   }
 
   private CompletableFuture<MemorySegment> read(
@@ -115,10 +131,7 @@ final class FileSegmentReader {
               }
               return failedFuture(failure);
             })
-        .thenCompose(data ->
-            chunk.matches(data.bytes())
-                ? completedFuture(data.bytes())
-                : ClusterException.failure(Code.DAMAGED, UPLOAD_MISMATCH));
+        .thenApply(DatanodeRequest.DataReply::bytes);
   }
 
   /// Responsive replicas first, then local ones; ties rotate by extent.
@@ -155,9 +168,7 @@ final class FileSegmentReader {
 
   private static DamagedFileRange toDefect(
       ChecksummedFileChunk chunk, ReplicaLocation replica, ClusterException failure) {
-    if (UPLOAD_MISMATCH.equals(failure.getMessage())) {
-      return DamagedFileRange.ofSilentDamage(chunk, replica.node(), UPLOAD_MISMATCH);
-    }
+
     return DamagedFileRange.of(
         chunk,
         replica.node(),

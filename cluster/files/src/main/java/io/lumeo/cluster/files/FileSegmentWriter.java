@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Appends the spans of concurrent uploads to segments of one [RedundancyPolicy]. It keeps one
@@ -87,13 +88,17 @@ final class FileSegmentWriter {
   ///
   /// @param bytes on the heap, at most [FileSpan#maxBytes]; must not be modified
   /// @param named the header to write if the span ends a file or part
+  /// @param preferred looks up the writer for the span's current rule, to which a waiting span
+  ///   moves
   CompletableFuture<ClusterFileRequest.ChangeReply> store(
       MemorySegment bytes,
       List<Integer> checksums,
       CommitOrder order,
       @Nullable FileSpanHeader named,
+      Supplier<CompletableFuture<FileSegmentWriter>> preferred,
       Function<ClusterFileChange.WrittenSpan, ClusterFileChange> change) {
-    return new SpanWrite(bytes, checksums, order, headerFor(bytes, checksums, named), change)
+    return new SpanWrite(
+            bytes, checksums, order, headerFor(bytes, checksums, named), preferred, change)
         .begin();
   }
 
@@ -135,19 +140,23 @@ final class FileSegmentWriter {
     private final Function<ClusterFileChange.WrittenSpan, ClusterFileChange> change;
     private final @Nullable FileSpanHeader header;
     private final int headerBytes;
+    private final Supplier<CompletableFuture<FileSegmentWriter>> preferred;
     private int failures;
+    private @Nullable FileSegmentWriter successor;
 
     SpanWrite(
         MemorySegment bytes,
         List<Integer> checksums,
         CommitOrder order,
         @Nullable FileSpanHeader header,
+        Supplier<CompletableFuture<FileSegmentWriter>> preferred,
         Function<ClusterFileChange.WrittenSpan, ClusterFileChange> change) {
       this.bytes = bytes;
       this.checksums = checksums;
       this.order = order;
       this.change = change;
       this.header = header;
+      this.preferred = preferred;
       headerBytes = header == null ? 0 : header.sizeBytes();
     }
 
@@ -191,11 +200,41 @@ final class FileSegmentWriter {
     private CompletableFuture<Ack> write(OpenSegment open, int offset) {
       boolean small = checksums.size() == 1;
       var written = open.volume.write(offset - headerBytes, withHeader(open, offset), small);
-      return context.withTimeout(
-          context.timings().lease().multipliedBy(20),
-          "timed out writing to the datanodes; see %s"
-              .formatted(RemedyAction.SHOW_CLUSTER.of().command()),
-          small ? written : written.thenCompose(_ -> flush(open)));
+      var durable =
+          context.withTimeout(
+              context.timings().lease().multipliedBy(20),
+              "timed out writing to the datanodes; see %s"
+                  .formatted(RemedyAction.SHOW_CLUSTER.of().command()),
+              small ? written : written.thenCompose(_ -> flush(open)));
+      watchRule(durable);
+      return durable;
+    }
+
+    /// Gives up a waiting write once its rule has other replica counts, such as a lower minimum.
+    private void watchRule(CompletableFuture<Ack> write) {
+      var timer =
+          context
+              .loop()
+              .schedule(
+                  context.timings().replica(),
+                  () ->
+                      context
+                          .loop()
+                          .onComplete(
+                              preferred.get(),
+                              writer -> onRuleChecked(write, writer),
+                              _ -> watchRule(write)));
+      context.ignoreResult(FileClientContext.andFinally(write, timer::cancel));
+    }
+
+    private void onRuleChecked(CompletableFuture<Ack> write, FileSegmentWriter writer) {
+      if (writer.redundancy.equals(redundancy)) {
+        watchRule(write);
+      } else {
+        successor = writer;
+        write.completeExceptionally(
+            new ClusterException(Code.STALE, "the directory rule has changed"));
+      }
     }
 
     /// In this order, or the flush would wait behind the next span's bytes.
@@ -233,7 +272,9 @@ final class FileSegmentWriter {
       failedSegment = open.id;
       open.failed = true;
       retire(open);
-      return retry(failure);
+      return successor == null
+          ? retry(failure)
+          : successor.store(bytes, checksums, order, header, preferred, change);
     }
 
     /// Masters that do not answer have been waited for already.
@@ -269,10 +310,14 @@ final class FileSegmentWriter {
             ? ClusterException.<FileSegment>failure(Code.LEASE_LOST, "segment " + id + " is sealed")
             : context.callMaster(new ClusterFileRequest.BeginAppend(id));
     return FileClientContext.recover(
-        reply.thenApply(segment -> {
+        reply.thenCompose(segment -> {
+          if (segment.redundancy().replicas() != redundancy.replicas()) {
+            return ClusterException.failure(
+                Code.LEASE_LOST, "the replica count of segment " + id + " has changed");
+          }
           current = new OpenSegment(id, volume, segment.endBytes());
           retireWhenIdle(current);
-          return Ack.OK;
+          return completedFuture(Ack.OK);
         }),
         failure -> {
           removeWhenDetached(id, volume.detach());

@@ -4,7 +4,9 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.ReplicaCounts;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.FileSpan;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import java.lang.foreign.MemorySegment;
@@ -14,6 +16,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The data of a file or part that is being uploaded. It is invisible until [#finish]; if the
@@ -27,7 +30,13 @@ import org.jspecify.annotations.Nullable;
 public final class PendingUpload {
   private final FileClientContext context;
   private final Function<RedundancyPolicy, FileSegmentWriter> writers;
+  private final Supplier<CompletableFuture<DirectoryStorageRule>> rule;
   private final long id;
+
+  /// The counts of the rule when a span last had to wait. They replace those that the upload began
+  /// with.
+  private @Nullable ReplicaCounts latestCounts;
+
   private CompletableFuture<Ack> lastWritten = completedFuture(Ack.OK);
   private CompletableFuture<?> lastCommitted = completedFuture(Ack.OK);
 
@@ -38,7 +47,11 @@ public final class PendingUpload {
   private boolean begun;
   private boolean ended;
 
-  PendingUpload(FileClientContext context, Function<RedundancyPolicy, FileSegmentWriter> writers) {
+  PendingUpload(
+      FileClientContext context,
+      Function<RedundancyPolicy, FileSegmentWriter> writers,
+      Supplier<CompletableFuture<DirectoryStorageRule>> rule) {
+    this.rule = rule;
     this.context = context;
     this.writers = writers;
     this.id = context.uniqueNumber();
@@ -124,9 +137,14 @@ public final class PendingUpload {
     var order = new FileSegmentWriter.CommitOrder(lastCommitted, () -> written.complete(Ack.OK));
     var committed =
         lastWritten.thenCompose(_ ->
-            writers
-                .apply(redundancy)
-                .store(bytes, checksums, order, header.apply(checksums), change));
+            writer(redundancy)
+                .store(
+                    bytes,
+                    checksums,
+                    order,
+                    header.apply(checksums),
+                    () -> refreshWriter(redundancy),
+                    change));
     // If it fails before it is written, the next is not even begun.
     context
         .loop()
@@ -134,6 +152,18 @@ public final class PendingUpload {
     lastWritten = written;
     lastCommitted = committed;
     return committed;
+  }
+
+  private FileSegmentWriter writer(RedundancyPolicy redundancy) {
+    return writers.apply(latestCounts == null ? redundancy : redundancy.withCounts(latestCounts));
+  }
+
+  private CompletableFuture<FileSegmentWriter> refreshWriter(RedundancyPolicy redundancy) {
+    return rule.get()
+        .thenApply(latest -> {
+          latestCounts = latest.redundancy().counts();
+          return writer(redundancy);
+        });
   }
 
   /// A lost renewal is harmless: many more follow before the upload expires.

@@ -8,6 +8,7 @@ import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.ReplicaCounts;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.FileSegment;
@@ -106,7 +107,9 @@ final class SegmentCompactor {
         chunks.stream()
             .map(chunk -> reader.read(chunk).thenApply(copy.asSlice(chunk.position())::copyFrom))
             .toList();
-    var writer = writers.apply(chunks.getFirst().segment().redundancy());
+    // A minimum that was lowered in an emergency must not apply to data that is already safe.
+    var policy = chunks.getFirst().segment().redundancy();
+    var writer = writers.apply(policy.withCounts(ReplicaCounts.of(policy.replicas())));
     writer.avoid(span.segment());
     var moved =
         FileClientContext.all(reads)
@@ -117,6 +120,7 @@ final class SegmentCompactor {
                     span.checksums(),
                     FileSegmentWriter.CommitOrder.UNORDERED,
                     header.orElse(null),
+                    () -> completedFuture(writer),
                     to -> new ClusterFileChange.MoveSpan(span.segment(), span.offset(), to)));
     return FileClientContext.recover(moved.thenApply(_ -> Ack.OK), cause -> skip(span, cause));
   }

@@ -2,6 +2,7 @@ package io.lumeo.cluster.files;
 
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRuleUpdate;
 import io.lumeo.cluster.protocol.files.FileListingPage;
 import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
@@ -178,6 +179,12 @@ public interface VersionedFileStore {
   ///
   /// @throws IOException `DENIED` on a gateway, or if no leader responds
   void setRule(DirectoryStorageRule rule) throws IOException;
+
+  /// Stores the rule that results from an edit. A replica count in the edit also applies to
+  /// existing files.
+  ///
+  /// @throws IOException `DENIED` on a gateway, or if no leader responds
+  void updateRule(DirectoryStorageRule rule, DirectoryStorageRuleUpdate edit) throws IOException;
 
   /// Removes a directory rule.
   ///

@@ -110,7 +110,16 @@ final class ExtentWriter implements GatewayWriteSession.Listener {
 
   /// The sequence number for reads, so that a replica that has lost changes rejects them.
   long readSequence() {
-    return session == null || session.isClean() ? DatanodeRequest.CLOSED : session.applied();
+    return session == null || session.isClean() || phase == Phase.OPENING
+        ? DatanodeRequest.CLOSED
+        : session.applied();
+  }
+
+  /// The writes that a replica may lack because the session has stopped.
+  UnflushedWriteOverlay overlay(ExtentRange piece) {
+    return session != null && phase == Phase.OPENING
+        ? session.overlay(piece)
+        : UnflushedWriteOverlay.NONE;
   }
 
   /// The session, if the extent is open and the gateway has not asked to close it.
@@ -215,6 +224,7 @@ final class ExtentWriter implements GatewayWriteSession.Listener {
 
   private void reopen(List<String> failed, int attempts) {
     phase = Phase.OPENING;
+    readable.complete(Ack.OK); // reads use the overlay until the next session
     long seen = slot().generation();
     Function<VolumeLease, MasterRequest<ExtentMapEntry>> request =
         id -> new MasterRequest.OpenSlot(id, index, seen, failed);

@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Replicates the changes to one extent in one generation. It assigns sequence numbers, sends the
@@ -156,6 +157,14 @@ final class GatewayWriteSession {
     flushDue = true;
     flushIfDue();
     return last.durable;
+  }
+
+  /// The unflushed changes that a read of `piece` must see.
+  UnflushedWriteOverlay overlay(ExtentRange piece) {
+    return new UnflushedWriteOverlay(
+        Stream.concat(unflushed.stream(), inFlight.stream())
+            .filter(it -> it.resolved.isDone() && !it.hasFailed() && it.piece.overlaps(piece))
+            .toList());
   }
 
   /// The last change in flight that overlaps `piece`.

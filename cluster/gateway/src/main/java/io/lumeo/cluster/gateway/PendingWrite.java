@@ -70,6 +70,17 @@ final class PendingWrite {
     };
   }
 
+  /// Applies this write to `target`, which holds the content of an overlapping range.
+  void copyTo(MemorySegment target, ExtentRange range) {
+    long start = Math.max(piece.offset(), range.offset());
+    long end = Math.min(piece.offset() + piece.lengthBytes(), range.offset() + range.lengthBytes());
+    var part = target.asSlice(start - range.offset(), end - start);
+    switch (content) {
+      case Bytes bytes -> part.copyFrom(bytes.data().asSlice(start - piece.offset(), end - start));
+      case Zeroes _ -> part.fill((byte) 0);
+    }
+  }
+
   boolean hasFailed() {
     return durable.isCompletedExceptionally();
   }

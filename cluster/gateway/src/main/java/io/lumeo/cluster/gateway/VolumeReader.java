@@ -27,7 +27,8 @@ final class VolumeReader {
   private record ReplicaQuery<R extends Record>(
       ExtentRange piece,
       BiFunction<ExtentMapEntry, Long, ClusterRequest<R>> request,
-      Supplier<R> unwrittenReply) {}
+      Supplier<R> unwrittenReply,
+      BiFunction<UnflushedWriteOverlay, R, R> withOverlay) {}
 
   private final GatewayContext context;
   private final GatewayLease lease;
@@ -84,7 +85,8 @@ final class VolumeReader {
                 new ExtentRange(index, 0, context.geometry().extentBytes(), 0),
                 (slot, sequence) ->
                     new DatanodeRequest.GetAllocation(slot.pid(), slot.generation(), sequence),
-                () -> new DatanodeRequest.BlockBitmap(List.of())))
+                () -> new DatanodeRequest.BlockBitmap(List.of()),
+                (overlay, mapped) -> overlay.applyTo(mapped, context.geometry().blockBytes())))
         .thenApply(DatanodeRequest.BlockBitmap::toBitSet);
   }
 
@@ -124,7 +126,8 @@ final class VolumeReader {
             (slot, sequence) ->
                 new DatanodeRequest.Read(
                     slot.pid(), slot.generation(), sequence, piece.offset(), length),
-            () -> new DatanodeRequest.DataReply(MemorySegment.ofArray(new byte[length]))));
+            () -> new DatanodeRequest.DataReply(MemorySegment.ofArray(new byte[length])),
+            (overlay, data) -> overlay.applyTo(data, piece)));
   }
 
   private <R extends Record> CompletableFuture<R> execute(ReplicaQuery<R> query) {
@@ -188,6 +191,7 @@ final class VolumeReader {
       window.whenOpen(this, () -> attempt(query, attempts, beganNanos, result));
       return;
     }
+    var overlay = writer == null ? UnflushedWriteOverlay.NONE : writer.overlay(query.piece());
     var request = query.request().apply(slot, sequence);
     long bytes = request instanceof DatanodeRequest.Read ? query.piece().lengthBytes() : 0;
     var permit = window.acquire(this, bytes);
@@ -202,7 +206,7 @@ final class VolumeReader {
               long now = context.loop().nanos();
               latencyNanos += (now - sentNanos - latencyNanos) / 8;
               context.saturation().record(replicas.getFirst().node(), now - beganNanos);
-              completeUnderLease(value, result);
+              completeUnderLease(query.withOverlay().apply(overlay, value), result);
               permit.release();
             },
             failure -> {

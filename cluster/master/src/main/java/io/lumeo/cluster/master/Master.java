@@ -137,6 +137,9 @@ public final class Master implements RpcHandler, CertificateAuthorizer {
 
   @Override
   public CompletableFuture<? extends Record> handle(PeerIdentity from, ClusterRequest<?> request) {
+    if (request instanceof ClusterAdminRequest.GetLeader) {
+      return completedFuture(AdminRequestHandler.leader(log));
+    }
     long start = loop.nanos();
     var reply =
         ClusterFutures.recover(
@@ -339,10 +342,8 @@ public final class Master implements RpcHandler, CertificateAuthorizer {
     pendingReplies.clear();
   }
 
-  /// Creates the error with which a follower redirects to the leader. The leader compares the exact
-  /// message to confirm its leadership, so changing the text would cost a log entry per read during
-  /// an upgrade.
-  public static ClusterException redirectError(String follower, String leaderAddress) {
+  /// A leader of protocol 1.1 compares this exact message to confirm its leadership.
+  private static ClusterException redirectError(String follower, String leaderAddress) {
     return new ClusterException(
         Code.NOT_LEADER,
         "master " + follower + " is not the leader; try " + leaderAddress,

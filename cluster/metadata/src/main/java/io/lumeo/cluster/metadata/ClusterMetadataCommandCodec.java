@@ -50,9 +50,18 @@ public final class ClusterMetadataCommandCodec {
       case ClusterMetadataCommand.Batch c ->
           c.commands().stream().anyMatch(ClusterMetadataCommandCodec::requiresSecondVersion);
       case ClusterMetadataCommand.ChangeVolumes c ->
-          c.change().restrictedVolumes().findAny().isPresent();
-      case ClusterMetadataCommand.ChangeFiles c -> c.change() instanceof ClusterFileChange.S3Change;
+          c.change().restrictedVolumes().findAny().isPresent() || c.change().setsReplicas();
+      case ClusterMetadataCommand.ChangeFiles c -> requiresSecondVersion(c.change());
       case ClusterMetadataCommand.RevokeTokens _ -> true;
+      default -> false;
+    };
+  }
+
+  private static boolean requiresSecondVersion(ClusterFileChange change) {
+    return switch (change) {
+      case ClusterFileChange.S3Change _, ClusterFileChange.SetRuleReplicas _ -> true;
+      case ClusterFileChange.SetRule c -> c.rule().redundancy().minReplicas() != null;
+      case ClusterFileChange.CreateSegment c -> c.redundancy().minReplicas() != null;
       default -> false;
     };
   }

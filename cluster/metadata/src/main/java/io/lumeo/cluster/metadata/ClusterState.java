@@ -26,6 +26,7 @@ import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicaLabel;
+import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.EnrolledPeer;
 import io.lumeo.cluster.protocol.status.MasterRestoreReport;
@@ -42,6 +43,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.function.BiFunction;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -112,6 +114,16 @@ public final class ClusterState {
   /// Finds a volume or snapshot by uuid, or else by name.
   public Optional<VolumeMetadata> volume(String uuidOrName) {
     return Optional.ofNullable(tables.find(uuidOrName)).map(row -> row.volume);
+  }
+
+  /// Returns the number of replicas that a write to a volume or segment needs; 1 if it does not
+  /// exist.
+  public int minReplicas(String uuid) {
+    var segment =
+        FileSegment.isSegment(uuid) ? tables.files.segments.get(FileSegment.id(uuid)) : null;
+    return segment != null
+        ? segment.redundancy.counts().minReplicas()
+        : volume(uuid).map(it -> it.options().minReplicas()).orElse(1);
   }
 
   /// Like [#volume], with space usage and replication status.
@@ -399,6 +411,26 @@ public final class ClusterState {
 
   public List<DatanodeMetadata> nodes() {
     return tables.nodes.values().stream().map(DatanodeRow::view).toList();
+  }
+
+  /// Returns the number of datanodes that accept new replicas if they have free space.
+  public int nodesInService() {
+    return new ReplicaPlacementPolicy(tables).inService();
+  }
+
+  /// Returns the datanodes without which a degraded extent of a leased volume would fall below its
+  /// minimum. Scans the extent tables of those volumes if any extent is degraded.
+  public Set<String> nodesNeededForWrites() {
+    var needed = new TreeSet<String>();
+    for (var uuid : degradedExtents() == 0 ? Set.<String>of() : tables.leases.keySet()) {
+      int minimum = minReplicas(uuid);
+      for (var extent : Objects.requireNonNull(tables.volumes.get(uuid)).slots) {
+        if (minimum < extent.targetReplicas() && tables.accounting.upReplicas(extent) == minimum) {
+          tables.current(extent).stream().filter(it -> it.up).forEach(it -> needed.add(it.id()));
+        }
+      }
+    }
+    return needed;
   }
 
   /// Returns the ids of the datanodes that are down, without visiting the others.

@@ -60,6 +60,7 @@ public final class MetadataMemoryEstimator {
       case ClusterVolumeChange.Rollback _,
           ClusterVolumeChange.Update _,
           ClusterVolumeChange.RequireTags _,
+          ClusterVolumeChange.SetReplicas _,
           ClusterVolumeChange.Delete _ ->
           0;
     };

@@ -1,6 +1,7 @@
 package io.lumeo.cluster.metadata;
 
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
+import io.lumeo.cluster.protocol.ReplicaCounts;
 import java.time.Instant;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +29,19 @@ public record VolumeMetadata(
       return ExtentProvisioningType.PINNED;
     }
     return options.thick() ? ExtentProvisioningType.THICK : ExtentProvisioningType.THIN;
+  }
+
+  public VolumeMetadata withCounts(ReplicaCounts counts) {
+    return new VolumeMetadata(
+        uuid,
+        name,
+        snapshot,
+        trashed,
+        sizeBytes,
+        options.withCounts(counts),
+        origin,
+        createdAt,
+        tags);
   }
 
   public VolumeMetadata withContent(long newSizeBytes, @Nullable String newOrigin) {

@@ -7,6 +7,7 @@ import static io.lumeo.cluster.metadata.ModelCluster.options;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.cluster.protocol.ReplicaCounts;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -40,7 +41,10 @@ final class RandomCommandGenerator {
     var uuid = "#" + ++counter;
     var tags = new TreeSet<>(List.of("t" + random.nextInt(2)));
     long sizeBytes = random.nextLong(4 * EXTENT);
-    return switch (random.nextInt(12)) {
+    return switch (random.nextInt(14)) {
+      case 12, 13 ->
+          new ClusterVolumeChange.SetReplicas(
+              volume(), new ReplicaCounts(random.nextInt(1, 4), random.nextInt(1, 3)));
       case 0, 1 -> {
         var options =
             new ClusterVolumeChange.Options(

@@ -41,6 +41,19 @@ public interface ConsensusProvider {
   List<ReplicatedLog.RaftMember> readOffline(
       Path directory, String cluster, ReplicatedLog.StateMachine state) throws IOException;
 
+  /// Returns the members that a master last knew, at their latest addresses. The master may be
+  /// running.
+  ///
+  /// @param cluster the uuid
+  /// @throws IOException if a file is unreadable or damaged
+  List<ReplicatedLog.RaftMember> readMembers(Path directory, String cluster) throws IOException;
+
+  /// Atomically records new addresses of existing members. A running master applies them within a
+  /// second. Membership, votes and the log are unchanged.
+  ///
+  /// @throws IOException if they cannot be written
+  void moveMembers(Path directory, List<ReplicatedLog.RaftMember> moved) throws IOException;
+
   /// Moves a damaged directory away, so that the next [#open] begins empty. Safe only once the
   /// others have removed this master from their group.
   ///

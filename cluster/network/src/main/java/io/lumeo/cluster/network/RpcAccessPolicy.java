@@ -78,6 +78,7 @@ final class RpcAccessPolicy {
   private static boolean isForGateways(ClusterFileRequest<?> request) {
     return switch (request) {
       case ClusterFileRequest.ApplyChange(_, ClusterFileChange.SetRule _),
+          ClusterFileRequest.ApplyChange(_, ClusterFileChange.SetRuleReplicas _),
           ClusterFileRequest.ApplyChange(_, ClusterFileChange.RemoveRule _) ->
           false;
       case ClusterFileRequest.ApplyChange(_, ClusterFileChange.SetProperty change) ->

@@ -91,6 +91,7 @@ record AuditLoggingService(
       case ClusterAdminRequest.Backup _,
           ClusterAdminRequest.ExplainSpace _,
           ClusterAdminRequest.GetChunk _,
+          ClusterAdminRequest.GetLeader _,
           ClusterAdminRequest.GetTime _,
           ClusterAdminRequest.GetVolumes _,
           ClusterAdminRequest.ListPendingRenewals _,
@@ -113,6 +114,8 @@ record AuditLoggingService(
   private Optional<AuditEvent> eventFor(ClusterFileChange change) {
     return switch (change) {
       case ClusterFileChange.SetRule(var rule) -> audited(rule.prefix(), Map.of("rule", rule));
+      case ClusterFileChange.SetRuleReplicas(var rule, var existingFiles) ->
+          audited(rule.prefix(), Map.of("rule", rule, "existingFiles", existingFiles));
       case ClusterFileChange.RemoveRule(var prefix) -> audited(prefix, Map.of());
       case ClusterFileChange.EnableVersioning(var bucket) -> audited(bucket, Map.of());
       case ClusterFileChange.EndVersioning(var bucket) -> audited(bucket, Map.of());

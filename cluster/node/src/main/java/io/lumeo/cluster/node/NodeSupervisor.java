@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.Objects;
@@ -139,11 +140,15 @@ public final class NodeSupervisor implements Closeable {
     }
   }
 
-  private static boolean isOutOfSpace(Throwable failure) {
+  /// The JDK does not report `errno`, so a generic I/O error counts if the file system is full.
+  private boolean isOutOfSpace(Throwable failure) {
     return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
         .anyMatch(cause ->
             cause instanceof StorageException.OutOfSpace
-                || String.valueOf(cause.getMessage()).contains("No space left"));
+                || (cause.getCause() == null
+                    && (cause.getClass() == IOException.class
+                        || cause.getClass() == FileSystemException.class)
+                    && !hasFreeSpace()));
   }
 
   private boolean hasFreeSpace() {

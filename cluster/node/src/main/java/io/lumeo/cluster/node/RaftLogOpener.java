@@ -70,6 +70,15 @@ record RaftLogOpener(
   private OpenedLog openLog(ConsensusProvider consensus) throws IOException {
     var state = new MasterStateMachine(ExtentGeometry.STANDARD);
     var log = consensus.open(loop, credentials, settings, state);
+    try {
+      new MasterAddressUpdater(configuration)
+          .checkOwnAddress(
+              consensus, CompletableFuture.supplyAsync(() -> log.status().members(), loop).join());
+    } catch (IOException e) {
+      try (log) {
+        throw e;
+      }
+    }
     linkMetadata(log.snapshots());
     return new OpenedLog(log, state);
   }

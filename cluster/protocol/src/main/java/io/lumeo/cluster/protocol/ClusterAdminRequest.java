@@ -201,4 +201,13 @@ public sealed interface ClusterAdminRequest<R extends Record> extends ClusterReq
 
   /// Deletes a group of orphan extents, or all replicas on a datanode that missed the restore.
   record Discard(String orphanId) implements BackupRequest<Ack> {}
+
+  /// Asks any master which leader it follows. Requires protocol 1.2.
+  record GetLeader() implements ClusterAdminRequest<LeaderReply> {}
+
+  /// The reply to [GetLeader].
+  ///
+  /// @param node the master that replies
+  /// @param leader null if it knows none
+  record LeaderReply(String node, @Nullable String leader) {}
 }

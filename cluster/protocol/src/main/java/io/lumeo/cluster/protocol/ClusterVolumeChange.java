@@ -17,8 +17,15 @@ public sealed interface ClusterVolumeChange {
       case Clone c -> ifRestricted(c.uuid(), c.tags());
       case Update c -> ifRestricted(c.volume(), c.addTags());
       case Batch c -> c.changes().stream().flatMap(ClusterVolumeChange::restrictedVolumes);
-      case Grow _, Snapshot _, Rollback _, Delete _, RequireTags _ -> Stream.of();
+      case Grow _, Snapshot _, Rollback _, Delete _, RequireTags _, SetReplicas _ -> Stream.of();
     };
+  }
+
+  /// Whether this change is or contains a [SetReplicas].
+  default boolean setsReplicas() {
+    return this instanceof SetReplicas
+        || (this instanceof Batch c
+            && c.changes().stream().anyMatch(ClusterVolumeChange::setsReplicas));
   }
 
   private static Stream<String> ifRestricted(String volume, Collection<String> tags) {
@@ -32,7 +39,20 @@ public sealed interface ClusterVolumeChange {
   /// @param preferLocal a host or datanode that should hold a replica, or null
   /// @param pinned whether the volume is kept entirely in the performance tier
   record Options(
-      int replicas, int minReplicas, boolean thick, @Nullable String preferLocal, boolean pinned) {}
+      int replicas, int minReplicas, boolean thick, @Nullable String preferLocal, boolean pinned) {
+    /// Returns the options of a thin volume with the default minimum.
+    public static Options thin(int replicas) {
+      return new Options(replicas, ReplicaCounts.of(replicas).minReplicas(), false, null, false);
+    }
+
+    public ReplicaCounts counts() {
+      return new ReplicaCounts(replicas, minReplicas);
+    }
+
+    public Options withCounts(ReplicaCounts counts) {
+      return new Options(counts.replicas(), counts.minReplicas(), thick, preferLocal, pinned);
+    }
+  }
 
   record Create(String uuid, String name, long sizeBytes, Options options, SortedSet<String> tags)
       implements ClusterVolumeChange {}
@@ -77,4 +97,8 @@ public sealed interface ClusterVolumeChange {
 
   /// Applies several changes atomically.
   record Batch(List<ClusterVolumeChange> changes) implements ClusterVolumeChange {}
+
+  /// Changes the replica counts of a volume and its snapshots, even while it is attached. A shared
+  /// extent keeps the highest count among the volumes that reference it. Requires protocol 1.2.
+  record SetReplicas(String volume, ReplicaCounts counts) implements ClusterVolumeChange {}
 }

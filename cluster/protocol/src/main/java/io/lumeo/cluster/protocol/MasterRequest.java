@@ -109,8 +109,8 @@ public sealed interface MasterRequest<R extends Record> extends ClusterRequest<R
   /// child. Each current replica in the reply has a session that expects sequence number 1.
   ///
   /// If the extent is already open, the gateway has stopped its session because replicas failed or
-  /// restarted. The replicas in `failed` are evicted unless no other can be prepared, and the
-  /// gateway resends its unflushed changes.
+  /// restarted. The replicas in `failed` are evicted unless fewer than the minimum would remain,
+  /// and the gateway resends its unflushed changes.
   ///
   /// @param seenGeneration the slot's latest generation known to the gateway. If the extent is open
   ///   in a later one, the request is a retry and returns that generation.

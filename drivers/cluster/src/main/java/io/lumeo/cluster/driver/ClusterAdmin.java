@@ -22,6 +22,7 @@ import io.lumeo.cluster.protocol.status.ClusterTime;
 import io.lumeo.cluster.protocol.status.MasterRestoreReport;
 import io.lumeo.cluster.protocol.status.PendingRenewal;
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.PlanBuilder;
@@ -64,7 +65,26 @@ public final class ClusterAdmin {
   ///
   /// @throws StorageSystemException.Unreachable if no master responds
   public ClusterView status() throws StorageSystemException {
-    return ClusterView.of(masters.status());
+    return status(List.of());
+  }
+
+  /// Like [#status()], with options that make the commands of remedies select this cluster.
+  ///
+  /// @throws StorageSystemException.Unreachable if no master responds
+  public ClusterView status(List<String> commandOptions) throws StorageSystemException {
+    var status = masters.status();
+    var problems =
+        status.problems().stream()
+            .map(it ->
+                it.withRemedies(
+                    it.remedies().stream()
+                        .map(remedy ->
+                            remedy.arguments().isEmpty()
+                                ? remedy
+                                : remedy.withOptions(commandOptions))
+                        .toList()))
+            .toList();
+    return ClusterView.of(JsonRecordMapper.with(status, "problems", problems));
   }
 
   /// One node.

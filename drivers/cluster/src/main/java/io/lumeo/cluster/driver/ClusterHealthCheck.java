@@ -45,6 +45,7 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
       found.problems.add(StatusAlertMapper.alertOf(status.haltReason().orElseThrow()));
     } else {
       found.checkExtents(status.healing());
+      found.checkBlockedWrites();
       found.checkNodes();
       found.problems.sort(Comparator.comparing(Problem::code));
     }
@@ -95,7 +96,9 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
   /// suppressed, because one failed datanode would raise thousands of alerts.
   ///
   /// @param probeResults the reasons why nodes are unreachable, by node name
-  HealthCheckResult result(RemedyAdvisor advisor, Map<String, String> probeResults) {
+  /// @param risks problems with settings, which do not affect the health
+  HealthCheckResult result(
+      RemedyAdvisor advisor, Map<String, String> probeResults, List<Problem> risks) {
     var collector = new ProblemCollector(advisor.inventory());
     for (var problem : allProblems(probeResults)) {
       var remedies =
@@ -113,6 +116,9 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
       } else {
         collector.add(problem.withRemedies(remedies.toList()));
       }
+    }
+    for (var risk : risks) {
+      collector.add(risk.withRemedies(risk.remedies().stream().map(advisor::targeted).toList()));
     }
     for (var volume : advisor.inventory().volumes()) {
       if (!volume.health().isOk()) {
@@ -226,6 +232,16 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
           "%d replicas have damaged blocks".formatted(healing.damaged()),
           "If the blocks are not repaired automatically, no replica has an intact copy;"
               + " restore the volume from a backup.");
+    }
+  }
+
+  private void checkBlockedWrites() {
+    for (var problem : status.problems()) {
+      if (problem.code() == ProblemCode.BELOW_MIN_REPLICAS) {
+        problems.add(
+            StatusAlertMapper.alertOf(problem)
+                .withSubject(String.valueOf(problem.arguments().get("volumes")), ""));
+      }
     }
   }
 

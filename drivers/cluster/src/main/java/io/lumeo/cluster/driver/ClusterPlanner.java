@@ -34,6 +34,7 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
       case Change.CompleteCopy c -> creation.sealCopy(c.volume(), true);
       case Change.ExtendVolume c -> extend(c);
       case Change.RollBack c -> rollBack(c, creation);
+      case Change.SetVolumeOptions c -> setOptions(c);
       case Change.Trim c -> trim(c);
       case Change.Rename c -> builder.rename(c);
       case Change.SetTags c -> builder.setTags(c);
@@ -87,6 +88,36 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
         : builder
             .step(title.get(), grow)
             .note("clients see the new size when they reconnect; the file system is not resized");
+  }
+
+  private ClusterPlanBuilder setOptions(Change.SetVolumeOptions change)
+      throws StorageSystemException {
+    var volume = volumes.get(change.volume());
+    var old = volume.options().counts();
+    var counts = ClusterVolumeOptions.parseChange(old, change.options());
+    var text = ClusterVolumeOptions.format(counts);
+    builder
+        .requireVolume(volume)
+        .step(
+            "set %s for '%s' and its snapshots".formatted(text, volume.name()),
+            new ClusterVolumeChange.SetReplicas(volume.uuid(), counts))
+        .expect("'%s' has %s", volume.name(), text);
+    if (!counts.equals(old)) {
+      builder.note("the previous options are %s", ClusterVolumeOptions.format(old));
+    }
+    if (counts.replicas() > old.replicas()) {
+      builder.note(
+          "replicas are added in the background; a write waits until its extent has the minimum");
+    } else if (counts.replicas() < old.replicas()) {
+      builder.note(
+          "surplus replicas are deleted, except those of extents that another volume needs");
+    }
+    if (counts.isBelowDefault()) {
+      builder.note(
+          "writes may now reach only one disk; set min-replicas=%d again as soon as possible",
+          counts.defaultMinReplicas());
+    }
+    return builder;
   }
 
   private ClusterPlanBuilder rollBack(Change.RollBack change, ClusterVolumeCreationPlanner creation)

@@ -1,6 +1,8 @@
 package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.common.ProgressMonitor;
@@ -139,7 +141,18 @@ final class ClusterStorageSystem implements StorageSystem {
     return ClusterHealthCheck.of(scan.status())
         .result(
             advisors.apply(scan.inventory()).withSnapshotSpace(spaces),
-            UnreachableNodeProber.probe(scan.status()));
+            UnreachableNodeProber.probe(scan.status()),
+            MinReplicasCheck.problems(scan.volumes().values(), directoryRules(scan.status())));
+  }
+
+  /// Only a serving leader lists the rules.
+  private List<DirectoryStorageRule> directoryRules(ClusterStatus status)
+      throws StorageSystemException {
+    return status.stale() || status.haltReason().isPresent()
+        ? List.of()
+        : masters.withClient(
+            "list the directory rules",
+            client -> client.call(new ClusterFileRequest.ListRules()).rules());
   }
 
   /// Returns only pool usage: volume usage changes with scans and is part of the inventory.

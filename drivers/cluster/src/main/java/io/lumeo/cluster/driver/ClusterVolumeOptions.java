@@ -1,6 +1,7 @@
 package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
+import io.lumeo.cluster.protocol.ReplicaCounts;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.VolumeOption;
 import java.util.ArrayList;
@@ -10,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Declares and parses the options of cluster volumes.
 final class ClusterVolumeOptions {
-  static final int DEFAULT_REPLICAS = 3;
+  static final int DEFAULT_REPLICAS = ReplicaCounts.DEFAULT.replicas();
 
   private static final List<String> COUNTS = List.of("1", "2", "3");
 
@@ -19,7 +20,10 @@ final class ClusterVolumeOptions {
           VolumeOption.REPLICAS, "Number of replicas", COUNTS, Integer.toString(DEFAULT_REPLICAS));
   private static final VolumeOption MIN_REPLICAS =
       new VolumeOption(
-          "min-replicas", "Minimum number of replicas required for writes", COUNTS, "1");
+          "min-replicas",
+          "Replicas that a write needs (by default 2 of 3, otherwise 1)",
+          COUNTS,
+          "");
   private static final VolumeOption THICK =
       VolumeOption.flag("thick", "Reserve all space at creation");
   private static final VolumeOption PINNED =
@@ -38,16 +42,38 @@ final class ClusterVolumeOptions {
       throws StorageSystemException {
     VolumeOption.check(ALL, given);
     var local = PREFER_LOCAL.valueIn(given);
+    var counts = counts(ReplicaCounts.DEFAULT, given);
     return new ClusterVolumeChange.Options(
-        Integer.parseInt(REPLICAS.valueIn(given)),
-        Integer.parseInt(MIN_REPLICAS.valueIn(given)),
+        counts.replicas(),
+        counts.minReplicas(),
         Boolean.parseBoolean(THICK.valueIn(given)),
         local.isEmpty() ? null : local,
         Boolean.parseBoolean(PINNED.valueIn(given)));
   }
 
-  /// Whether a clone is thick; null to inherit from its source. No other option can differ, because
-  /// the extents are shared.
+  /// Parses a change to the options of an existing volume.
+  static ReplicaCounts parseChange(ReplicaCounts old, Map<String, String> given)
+      throws StorageSystemException {
+    VolumeOption.check(ALL, given);
+    for (var fixed : List.of(THICK, PINNED, PREFER_LOCAL)) {
+      if (given.containsKey(fixed.name())) {
+        throw new StorageSystemException.Unsupported(
+            "the option %s is fixed at creation; only replicas and min-replicas can be changed"
+                .formatted(fixed.name()));
+      }
+    }
+    return counts(old, given);
+  }
+
+  private static ReplicaCounts counts(ReplicaCounts old, Map<String, String> given) {
+    return old.with(count(REPLICAS, given), count(MIN_REPLICAS, given));
+  }
+
+  private static @Nullable Integer count(VolumeOption option, Map<String, String> given) {
+    return given.containsKey(option.name()) ? Integer.valueOf(option.valueIn(given)) : null;
+  }
+
+  /// Whether a clone is thick; null to inherit from its source. All other options are inherited.
   static @Nullable Boolean isCloneThick(Map<String, String> given) throws StorageSystemException {
     VolumeOption.check(List.of(THICK), given);
     return given.isEmpty() ? null : Boolean.valueOf(THICK.valueIn(given));
@@ -56,7 +82,7 @@ final class ClusterVolumeOptions {
   /// Formats options in command-line syntax: `replicas=2,thick`.
   static String format(ClusterVolumeChange.Options options) {
     var parts = new ArrayList<>(List.of(REPLICAS.name() + "=" + options.replicas()));
-    if (options.minReplicas() > 1) {
+    if (options.minReplicas() != options.counts().defaultMinReplicas()) {
       parts.add(MIN_REPLICAS.name() + "=" + options.minReplicas());
     }
     if (options.thick()) {
@@ -69,5 +95,10 @@ final class ClusterVolumeOptions {
       parts.add(PREFER_LOCAL.name() + "=" + options.preferLocal());
     }
     return String.join(",", parts);
+  }
+
+  static String format(ReplicaCounts counts) {
+    return "%s=%d,%s=%d"
+        .formatted(REPLICAS.name(), counts.replicas(), MIN_REPLICAS.name(), counts.minReplicas());
   }
 }

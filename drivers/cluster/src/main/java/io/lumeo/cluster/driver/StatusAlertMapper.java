@@ -41,6 +41,7 @@ record StatusAlertMapper(ClusterStatus status, List<Problem> alerts) {
           DATANODE_DOWN,
           GATEWAY_DOWN,
           DATANODE_DISK_FAILED,
+          BELOW_MIN_REPLICAS,
           EXTENTS_UNREADABLE -> {} // the health check always reports these
       case HEARTBEATS_MISSING, MAINTENANCE_OVERDUE -> {
         if (!has(ProblemCode.NODE_DOWN, alert.subject())) {

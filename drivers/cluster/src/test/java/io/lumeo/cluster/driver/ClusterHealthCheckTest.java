@@ -160,7 +160,7 @@ class ClusterHealthCheckTest {
             .of("c", new VolumePage(List.of(), 1, false), Instant.EPOCH);
     var advisor = new RemedyAdvisor(inventory, _ -> fail("nothing is planned"), List.of());
 
-    assertThat(ClusterHealthCheck.of(status).result(advisor, silences).problems())
+    assertThat(ClusterHealthCheck.of(status).result(advisor, silences, List.of()).problems())
         .extracting(Problem::code, Problem::subjectId)
         .containsExactly(tuple(ProblemCode.DISK_NEARLY_FULL, status.uuid()));
   }
@@ -186,7 +186,11 @@ class ClusterHealthCheckTest {
                     "newest", new ReclaimableSnapshotSpace("newest", 30, 30)));
 
     var advice =
-        ClusterHealthCheck.of(status).result(advisor, silences).problems().getFirst().remedies();
+        ClusterHealthCheck.of(status)
+            .result(advisor, silences, List.of())
+            .problems()
+            .getFirst()
+            .remedies();
 
     assertThat(advice)
         .map(ChangeRemedyConverter::toChange)
@@ -206,7 +210,7 @@ class ClusterHealthCheckTest {
     var advisor =
         new RemedyAdvisor(inventory, _ -> fail("nothing is planned"), List.of("--host", "c"));
 
-    var problems = ClusterHealthCheck.of(status).result(advisor, silences).problems();
+    var problems = ClusterHealthCheck.of(status).result(advisor, silences, List.of()).problems();
 
     assertThat(problems).noneMatch(problem -> problem.detail().contains("lumeo"));
     assertThat(problems)

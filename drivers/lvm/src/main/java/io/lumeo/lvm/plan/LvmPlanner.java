@@ -81,6 +81,7 @@ public record LvmPlanner(String system, LvmDriverConfig rules) {
       case Change.CreateSnapshots _ ->
           throw new Unsupported(
               "LVM cannot take multiple snapshots atomically; take them one by one");
+      case Change.SetVolumeOptions _ -> throw VolumeOption.notChangeable();
       case Change.SetQuota _ -> throw noQuotas();
       case Change.ShrinkVolume _ ->
           throw new Unsupported(

@@ -34,6 +34,7 @@ final class AuditVerbMapper {
       case Change.CreateClone c -> either("clone", c.source(), seen);
       case Change.ExtendVolume c -> verb("volume.extend", c.volume());
       case Change.ShrinkVolume c -> verb("volume.shrink", c.volume());
+      case Change.SetVolumeOptions c -> either("set", c.volume(), seen);
       case Change.SetQuota c -> either("set", c.volume(), seen);
       case Change.GrowFileSystem c -> verb("volume.extend", c.volume());
       case Change.ExtendSnapshotStore c -> verb("snapshot.extend", c.snapshot());

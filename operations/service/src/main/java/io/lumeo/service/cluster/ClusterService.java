@@ -55,7 +55,10 @@ public record ClusterService(SelectedCluster cluster) {
   ///
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   public ClusterView status() throws StorageSystemException {
-    return cluster.administration().status();
+    // The volume commands do not accept --credentials, which selects a cluster without a target.
+    return cluster
+        .administration()
+        .status(cluster.target().isPresent() ? cluster.commandOptions() : List.of());
   }
 
   /// Recomputes space usage.

@@ -169,7 +169,7 @@ record FileChangePlanner(VersionedFileStore files, SelectedCluster cluster) {
       if (options.remove()) {
         files.removeRule(prefix);
       } else {
-        files.setRule(rule);
+        files.updateRule(rule, options.edit());
       }
       return new FileChangeResult("/" + prefix + ": " + FileInfoFormatter.of(rule), rule);
     };

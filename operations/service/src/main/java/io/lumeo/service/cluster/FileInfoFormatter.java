@@ -22,7 +22,11 @@ public final class FileInfoFormatter {
   }
 
   public static String of(RedundancyPolicy redundancy) {
-    var text = count(redundancy.replicas(), "replica");
+    var text =
+        count(redundancy.replicas(), "replica")
+            + (redundancy.minReplicas() == null
+                ? ""
+                : " (writes need " + redundancy.minReplicas() + ")");
     var erasureCoding = redundancy.erasureCoding();
     if (erasureCoding == null) {
       return text;

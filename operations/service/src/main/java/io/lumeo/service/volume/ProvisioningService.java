@@ -16,6 +16,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -160,7 +161,8 @@ public record ProvisioningService(ServiceContext context) {
     var present =
         remove.stream().filter(tag -> volume.tags().contains(tag) && !add.contains(tag)).toList();
     if (!missing.isEmpty() || !present.isEmpty()) {
-      new VolumeService(context).set(lookup(volume), new TagEdit(null, missing, present), null);
+      new VolumeService(context)
+          .set(lookup(volume), new TagEdit(null, missing, present), null, new TreeMap<>());
     }
   }
 

@@ -20,6 +20,7 @@ import io.lumeo.storage.plan.IncompleteCopyValidator;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Objects;
+import java.util.SortedMap;
 import java.util.TreeSet;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -97,15 +98,19 @@ public record VolumeService(ServiceContext context) {
         });
   }
 
-  /// Changes the tags, the quota, or both. At least one must be given.
+  /// Changes the tags, the quota or the driver's options. At least one must be given.
   ///
   /// @param quotaBytes 0 for no limit
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeSetResult set(VolumeLookup ref, @Nullable TagEdit tags, @Nullable Long quotaBytes)
+  public ChangeSetResult set(
+      VolumeLookup ref,
+      @Nullable TagEdit tags,
+      @Nullable Long quotaBytes,
+      SortedMap<String, String> options)
       throws StorageSystemException, IOException {
-    return change(ref, (_, volume) -> propertyChanges(volume, tags, quotaBytes));
+    return change(ref, (_, volume) -> propertyChanges(volume, tags, quotaBytes, options));
   }
 
   /// Resizes a volume, or the store of a classic snapshot that is referred to as a snapshot.
@@ -196,8 +201,14 @@ public record VolumeService(ServiceContext context) {
   }
 
   private static ChangeSet propertyChanges(
-      Volume volume, @Nullable TagEdit tags, @Nullable Long quotaBytes) {
+      Volume volume,
+      @Nullable TagEdit tags,
+      @Nullable Long quotaBytes,
+      SortedMap<String, String> options) {
     var changes = new ArrayList<Change>();
+    if (!options.isEmpty()) {
+      changes.add(new Change.SetVolumeOptions(volume.uuid(), options));
+    }
     long limit = Objects.requireNonNullElse(volume.attributes().quotaBytes(), 0L);
     if (quotaBytes != null) {
       limit = quotaBytes;
@@ -209,6 +220,9 @@ public record VolumeService(ServiceContext context) {
       changes.add(tagging);
       after.removeAll(tagging.remove());
       after.addAll(tagging.add());
+    }
+    if (!options.isEmpty()) {
+      return ChangeSet.of(changes);
     }
     var quota = limit == 0 ? "no quota" : "a quota of " + HumanFormat.flooredBytes(limit);
     return ChangeSet.of(changes)

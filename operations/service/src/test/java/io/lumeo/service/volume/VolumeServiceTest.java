@@ -8,6 +8,7 @@ import io.lumeo.service.audit.AuditService;
 import io.lumeo.service.snapshot.SnapshotService;
 import io.lumeo.storage.naming.VolumeTags;
 import java.util.List;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class VolumeServiceTest extends ServiceFixture {
@@ -46,7 +47,8 @@ class VolumeServiceTest extends ServiceFixture {
     new SnapshotService(context).hold(at("db@monday"), "anna");
     var ref = VolumeLookup.snapshot(at("db@monday"));
     for (var tag : List.of("old", "new")) {
-      new VolumeService(context).set(ref, new TagEdit(List.of(tag), List.of(), List.of()), null);
+      new VolumeService(context)
+          .set(ref, new TagEdit(List.of(tag), List.of(), List.of()), null, new TreeMap<>());
     }
     assertThat(ref.resolve(names("a")).tags())
         .contains("new", VolumeTags.hold("anna"))

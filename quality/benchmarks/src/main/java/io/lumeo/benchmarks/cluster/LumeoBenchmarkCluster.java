@@ -27,7 +27,7 @@ public final class LumeoBenchmarkCluster implements VolumeClusterUnderTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final Duration POLL = Duration.ofMillis(100);
   private static final ClusterVolumeChange.Options THREE_REPLICAS =
-      new ClusterVolumeChange.Options(3, 1, false, null, false);
+      ClusterVolumeChange.Options.thin(3);
   private static final Pattern S3_URL = Pattern.compile("S3 +(http\\S+)");
 
   private final Path lumeo;

@@ -46,6 +46,7 @@ class ClusterBackupInABucketIT {
       variables.put("AWS_CA_BUNDLE", vault.certificate().toString());
       variables.put("AWS_ACCESS_KEY_ID", key.id());
       variables.put("AWS_SECRET_ACCESS_KEY", "wrong");
+      ok("client rule / --replicas 1");
       ok("client upload " + file + " kept/");
       assertThat(lumeo("cluster backup --data " + URL).stderr()).contains("AWS_SECRET_ACCESS_KEY");
       variables.put("AWS_SECRET_ACCESS_KEY", key.secret());

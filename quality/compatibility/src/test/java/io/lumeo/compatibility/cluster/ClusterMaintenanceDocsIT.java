@@ -12,14 +12,17 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 
-/// Runs the pages on the node API (using the real `pprof`) and on daily maintenance. Each starts
-/// nine processes.
+/// Runs the pages on the node API (using the real `pprof`), on daily maintenance and on changing
+/// addresses. Each starts nine processes.
 @Nightly
 @Tag("api")
 @Tag("docs")
 public class ClusterMaintenanceDocsIT {
   public static final List<String> PAGES =
-      List.of("reference/cluster-api.md", "how-to/cluster-maintenance.md");
+      List.of(
+          "reference/cluster-api.md",
+          "how-to/cluster-maintenance.md",
+          "how-to/cluster-addresses.md");
 
   @ParameterizedTest
   @FieldSource("PAGES")

@@ -75,7 +75,7 @@ abstract class ClusterVolumes implements ServedVolumes {
 
   @Override
   public void createVolume(String name, long sizeBytes) throws IOException {
-    var options = new ClusterVolumeChange.Options(REPLICAS, 1, false, null, false);
+    var options = ClusterVolumeChange.Options.thin(REPLICAS);
     submit(new ClusterVolumeChange.Create(newUuid(), name, sizeBytes, options, new TreeSet<>()));
   }
 

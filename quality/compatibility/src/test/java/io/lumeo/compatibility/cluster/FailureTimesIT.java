@@ -333,7 +333,7 @@ class FailureTimesIT {
   }
 
   private void create(String volume, long sizeBytes) {
-    var options = new ClusterVolumeChange.Options(3, 1, false, null, false);
+    var options = ClusterVolumeChange.Options.thin(3);
     submit(new ClusterVolumeChange.Create(volume, volume, sizeBytes, options, new TreeSet<>()));
   }
 

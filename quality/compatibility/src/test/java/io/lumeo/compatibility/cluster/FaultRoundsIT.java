@@ -270,7 +270,7 @@ class FaultRoundsIT {
   }
 
   private void createVolume(ClusterOnMachines cluster) {
-    var options = new ClusterVolumeChange.Options(3, 1, false, null, false);
+    var options = ClusterVolumeChange.Options.thin(3);
     long size = RegisterClients.EXTENTS * ExtentGeometry.STANDARD.extentBytes();
     var create =
         submit(new ClusterVolumeChange.Create(volume, VOLUME, size, options, new TreeSet<>()));

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.cluster.files.ClusterFileStore;
 import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.node.InProcessCluster;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.RepositoryPaths;
@@ -19,6 +21,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -72,6 +75,12 @@ class MountedFilesIT {
     try (var cluster = InProcessCluster.start(nodes.resolve("c"), 1, 1, 0);
         var admin = ClusterAdminClient.open(cluster.credentials());
         var files = ClusterFileStore.open(admin)) {
+      files.setRule(
+          new DirectoryStorageRule(
+              "",
+              Duration.ZERO,
+              DirectoryStorageRule.DEFAULT.keepTrash(),
+              new RedundancyPolicy(1, null)));
       files.put("implied/by/a/file", InputStream.nullInputStream());
       ExternalTool.named("cp")
           .run("-r", cluster.credentials(), scratch.resolve("admin"))

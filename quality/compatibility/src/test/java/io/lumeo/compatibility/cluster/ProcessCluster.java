@@ -171,7 +171,7 @@ final class ProcessCluster implements AutoCloseable {
   /// Creates a thin volume and returns its UUID.
   String createVolume(String name, long sizeBytes, int replicas) throws IOException {
     var uuid = UUID.randomUUID().toString();
-    var options = new ClusterVolumeChange.Options(replicas, 1, false, null, false);
+    var options = ClusterVolumeChange.Options.thin(replicas);
     call(
         new ClusterAdminRequest.Submit(
             uuid, new ClusterVolumeChange.Create(uuid, name, sizeBytes, options, new TreeSet<>())));

@@ -59,7 +59,9 @@ public record S3Cluster(InProcessCluster nodes, Path certificate) implements Clo
       var file = own.path().resolve("configs/" + node + ".json");
       Files.writeString(file, "{\"log_dir\": \"../logs\"," + Files.readString(file).substring(1));
     }
-    return new S3Cluster(InProcessCluster.start(LocalCluster.open(own)), certificate);
+    var cluster = new S3Cluster(InProcessCluster.start(LocalCluster.open(own)), certificate);
+    cluster.lumeo("client rule / --replicas 1").expectSuccess();
+    return cluster;
   }
 
   public String http() {

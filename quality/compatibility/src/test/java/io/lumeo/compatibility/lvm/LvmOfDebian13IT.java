@@ -57,6 +57,7 @@ class LvmOfDebian13IT {
               Change.CreateSnapshots.class,
               Change.ShrinkVolume.class,
               Change.SetQuota.class,
+              Change.SetVolumeOptions.class,
               Change.SetPoolOptions.class,
               Change.SendPoolMessage.class));
       assertThat(made).containsExactlyInAnyOrder(Change.class.getPermittedSubclasses());

@@ -58,6 +58,7 @@ public sealed interface Change {
       case Delete c -> c.volume();
       case CreateSnapshots c -> c.snapshots().getFirst().volume();
       case SetQuota c -> c.volume();
+      case SetVolumeOptions c -> c.volume();
       case ShrinkVolume c -> c.volume();
       case SetPoolOptions c -> c.pool();
       case SendPoolMessage c -> c.pool();
@@ -258,6 +259,11 @@ public sealed interface Change {
   ///
   /// @param quotaBytes 0 for no limit
   record SetQuota(String volume, long quotaBytes) implements Change {}
+
+  /// Changes options of an existing volume, such as its replica count.
+  ///
+  /// @param options as in [CreateVolume]; the system rejects those that are fixed at creation
+  record SetVolumeOptions(String volume, SortedMap<String, String> options) implements Change {}
 
   /// Grows a file system to fill its volume: the second half of an interrupted extension.
   record GrowFileSystem(String volume) implements Change {}

@@ -47,6 +47,7 @@ public final class DataLossWarning {
           case Change.CreateSnapshot _,
               Change.CreateSnapshots _,
               Change.SetQuota _,
+              Change.SetVolumeOptions _,
               Change.SetPoolOptions _,
               Change.CreateClone _,
               Change.CreateVolume _,

@@ -37,6 +37,8 @@ final class FileSegmentAllocator {
           && !candidate.sparse()
           && segment.redundancy().equals(request.redundancy())
           && segment.slot().current().stream().noneMatch(ReplicaLocation::down)
+          && (segment.slot().generation() == 0
+              || segment.slot().current().size() >= segment.redundancy().counts().minReplicas())
           && !repairer.isLost(segment.slot().pid())
           && !request.avoid().contains(segment.id())
           && !isReserved(segment.id())) {

@@ -17,6 +17,7 @@ import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -90,6 +91,7 @@ public final class AdminRequestHandler {
       case ClusterAdminRequest.LimitRepair(var bytesPerSecond) ->
           rebalancer.setLimit(bytesPerSecond);
       case ClusterAdminRequest.Revoke(var peer) -> new NodeEnrollmentService(term).revoke(peer);
+      case ClusterAdminRequest.GetLeader _ -> CompletableFuture.completedFuture(leader(term.log()));
       case ClusterAdminRequest.ListEnrolledPeers(var known) ->
           completedFuture(new NodeEnrollmentService(term).list(known));
       case ClusterAdminRequest.CertificateRequest<?> it -> term.certificates().handle(it);
@@ -184,5 +186,11 @@ public final class AdminRequestHandler {
             return failedFuture(refusal);
           }
         });
+  }
+
+  /// Answers a [ClusterAdminRequest.GetLeader] on any master.
+  public static ClusterAdminRequest.LeaderReply leader(ReplicatedLog log) {
+    var status = log.status();
+    return new ClusterAdminRequest.LeaderReply(status.self(), status.leader());
   }
 }

@@ -84,12 +84,14 @@ final class ClusterActiveLeader {
     extentOpener = new ExtentOpener(term, openBarrier, fencer, evictions::onEvicted);
     var drainCoordinator =
         new ExtentQuiesceCoordinator(term, openBarrier, leaseManager, extentOpener);
-    var recovery = new ExtentRecoveryManager(term, fencer, resyncCoordinator);
+    var recovery =
+        new ExtentRecoveryManager(
+            term, fencer, resyncCoordinator, openBarrier, extentOpener.blockedWrites());
     var repairer = new ReplicaRepairer(term, detector, drainCoordinator, resyncCoordinator);
     reportManager = new ReplicaReportManager(term, repairer);
     var mover = new ReplicaMover(term, detector, drainCoordinator, resyncCoordinator, repairer);
     outOfSpaceHandler = new OutOfSpaceHandler(term, detector, drainCoordinator, mover);
-    var repair = new RepairScheduler(term, detector, mover);
+    var repair = new RepairScheduler(term, detector, mover, extentOpener.blockedWrites()::extents);
     var scanScheduler = new SpaceScanScheduler(term, reportManager);
     var rebalancer = new Rebalancer(term, mover, repair, reportManager, scanScheduler);
     var erasureCoding = new ErasureCodingScheduler(term);
@@ -105,6 +107,7 @@ final class ClusterActiveLeader {
             evictions,
             saturation,
             recovery,
+            extentOpener.blockedWrites(),
             repairer,
             mover,
             repair,

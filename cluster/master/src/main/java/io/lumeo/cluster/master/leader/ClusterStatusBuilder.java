@@ -1,6 +1,7 @@
 package io.lumeo.cluster.master.leader;
 
 import io.lumeo.cluster.master.Master;
+import io.lumeo.cluster.master.lease.BlockedWriteTracker;
 import io.lumeo.cluster.master.lease.ExtentRecoveryManager;
 import io.lumeo.cluster.master.lease.GatewayRegistry;
 import io.lumeo.cluster.master.membership.DuplicateDatanodeDetector;
@@ -47,6 +48,7 @@ public final class ClusterStatusBuilder {
       EvictionTracker evictions,
       SaturationTracker saturation,
       ExtentRecoveryManager recovery,
+      BlockedWriteTracker blockedWrites,
       ReplicaRepairer repairer,
       ReplicaMover mover,
       RepairScheduler repair,
@@ -109,6 +111,19 @@ public final class ClusterStatusBuilder {
     var lost = repairer.lostExtents();
     checkUnavailable(lost);
     checkStuckRecovery(leader.recovery().stuckExtents());
+    problems.addAll(leader.blockedWrites().problems());
+    var needed = state.nodesNeededForWrites();
+    datanodes.replaceAll(it ->
+        needed.contains(it.status().node())
+            ? new ClusterStatus.DatanodeInfo(
+                it.status(),
+                it.up(),
+                it.mode(),
+                it.space(),
+                it.extents(),
+                false,
+                it.remainingExtents())
+            : it);
     leader.duplicates().problems().forEach(problems::add);
     problems.addAll(leader.prober().problems());
     masters.silent().forEach(node -> problems.add(ClusterProblemFactory.masterDown(node)));

@@ -1,14 +1,11 @@
 package io.lumeo.cluster.master.leader;
 
-import io.lumeo.cluster.master.Master;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
-import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ReplicatedLog.RaftMember;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
 /// Verifies that this master is still the leader, like Raft's ReadIndex: with a round trip to a
@@ -19,10 +16,8 @@ import java.util.concurrent.CompletableFuture;
 /// after a read arrived, no other leader had been elected by then. Timeouts only determine which
 /// followers to probe, and when to fall back to a log entry, which gives the same guarantee.
 final class LeadershipVerifier {
-  /// A request that a leader serves immediately. A follower of any version rejects it and names its
-  /// leader.
-  private static final ClusterAdminRequest.ListEnrolledPeers PROBE =
-      new ClusterAdminRequest.ListEnrolledPeers(-1);
+  /// A follower of protocol 1.1 rejects it, which counts as no answer.
+  private static final ClusterAdminRequest.GetLeader PROBE = new ClusterAdminRequest.GetLeader();
 
   private static final Duration PROBE_TIMEOUT = Duration.ofMillis(100);
   private static final Duration FULL_PROBE_INTERVAL = Duration.ofSeconds(5);
@@ -84,13 +79,14 @@ final class LeadershipVerifier {
       for (var follower : targets) {
         term.onComplete(
             term.call(follower.address(), PROBE, PROBE_TIMEOUT),
-            _ -> onReply(), // it considers itself the leader
-            refusal -> {
-              if (isSame(refusal, Master.redirectError(follower.node(), self.get().address()))) {
+            reply -> {
+              // Requests are routed by address, so another master may have replied.
+              if (reply.node().equals(follower.node()) && node.equals(reply.leader())) {
                 agreed.add(follower);
               }
               onReply();
-            });
+            },
+            _ -> onReply());
       }
     }
 
@@ -133,10 +129,5 @@ final class LeadershipVerifier {
     private void succeed() {
       readers.forEach(reader -> reader.complete(Ack.OK));
     }
-  }
-
-  /// Requests are routed by address, so only the message shows that the expected follower replied.
-  private static boolean isSame(ClusterException one, ClusterException other) {
-    return one.code() == other.code() && Objects.equals(one.getMessage(), other.getMessage());
   }
 }

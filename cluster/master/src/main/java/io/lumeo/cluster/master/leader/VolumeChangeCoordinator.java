@@ -35,6 +35,8 @@ public final class VolumeChangeCoordinator {
     this.state = term.state();
     this.drainCoordinator = drainCoordinator;
     this.leaseManager = leaseManager;
+    // The previous leader may have failed right after a minimum was raised.
+    term.runInBackground(drainCoordinator.closeExtentsBelowMinimum());
   }
 
   /// Tries the change directly first, so that writers are not disturbed if it is invalid, a retry,
@@ -50,6 +52,8 @@ public final class VolumeChangeCoordinator {
                         recall(volumesToDetach(request.change()), start)
                             .thenCompose(_ -> commitDrained(request))),
             start)
+        .thenCompose(
+            _ -> request.change().setsReplicas() ? enforceMinimum() : ClusterFutures.done())
         .thenCompose(_ ->
             ClusterFutures.all(
                 request
@@ -69,6 +73,13 @@ public final class VolumeChangeCoordinator {
             ifBusy(
                 commit.get(), _ -> recall(Stream.of(volume), start).thenCompose(_ -> commit.get())),
         start);
+  }
+
+  /// Waits only briefly: the change is committed, and closing continues in the background.
+  private CompletableFuture<Ack> enforceMinimum() {
+    return drainCoordinator
+        .closeExtentsBelowMinimum()
+        .applyToEither(term.sleep(term.timings().replica()), done -> done);
   }
 
   private CompletableFuture<Ack> retryWhileBusy(
@@ -152,6 +163,7 @@ public final class VolumeChangeCoordinator {
           ClusterVolumeChange.Grow _,
           ClusterVolumeChange.Snapshot _,
           ClusterVolumeChange.Clone _,
+          ClusterVolumeChange.SetReplicas _,
           ClusterVolumeChange.RequireTags _ ->
           Stream.of();
     };

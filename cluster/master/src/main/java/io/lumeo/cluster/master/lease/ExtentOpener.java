@@ -16,6 +16,7 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.MasterRequest;
+import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.VolumeLease;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -40,6 +41,7 @@ public final class ExtentOpener {
   private final ExtentOpenBarrier openBarrier;
   private final ReplicaFencer fencer;
   private final Consumer<String> onEvicted;
+  private final BlockedWriteTracker blockedWrites;
 
   /// The slots that are being opened, each with its pid once known.
   private final Map<SlotKey, Long> inProgress = new HashMap<>();
@@ -55,6 +57,11 @@ public final class ExtentOpener {
     this.openBarrier = openBarrier;
     this.fencer = fencer;
     this.onEvicted = onEvicted;
+    this.blockedWrites = new BlockedWriteTracker(term);
+  }
+
+  public BlockedWriteTracker blockedWrites() {
+    return blockedWrites;
   }
 
   boolean isOpening(long pid) {
@@ -120,12 +127,24 @@ public final class ExtentOpener {
     if (open && extent.generation() > request.seenGeneration()) {
       return completedFuture(state.slot(key.volume(), key.slot()).orElseThrow());
     }
-    long up = extent.current().stream().filter(node -> !fencer.allDown(List.of(node))).count();
-    if (extent.phase() == ExtentMetadata.Phase.RECOVERING
-        || (extent.generation() != 0 && up < (open ? 1 : minReplicas(key)))) {
+    int up = availableReplicas(extent);
+    if (extent.phase() == ExtentMetadata.Phase.RECOVERING || up < (open ? 1 : minReplicas(key))) {
+      blockedWrites.onRefused(key.volume(), key.slot(), up, false);
       return failBusyAfterDelay(key, extent);
     }
     return attempt(key, request, Map.of());
+  }
+
+  /// An extent that was never opened can use any datanode in service, besides its own.
+  private int availableReplicas(ExtentMetadata extent) {
+    var up =
+        candidates(extent, Map.of()).stream()
+            .flatMap(node -> state.node(node).stream())
+            .filter(node -> !fencer.allDown(List.of(node.id())));
+    return extent.generation() == 0
+        ? state.nodesInService()
+            + (int) up.filter(node -> node.mode() != NodeMode.IN_SERVICE).count()
+        : (int) up.count();
   }
 
   /// If a replica fails, starts over without it, so that no replica stores a committed generation
@@ -151,7 +170,9 @@ public final class ExtentOpener {
           if (extent.phase() == ExtentMetadata.Phase.OPEN
               && trusted > 0
               && trusted < minReplicas(key)) {
-            // Keeping the replica that the gateway reported as failed would make it fail forever.
+            // Recovery keeps the reported replicas current if they respond, and lets repair add
+            // others.
+            blockedWrites.onRefused(key.volume(), key.slot(), (int) trusted, true);
             return abort(key, extent, failed);
           }
           var targets = fencer.chooseReplicas(candidates, suspected, minReplicas(key));
@@ -188,6 +209,7 @@ public final class ExtentOpener {
             term.commit(command),
             failure -> failure.code() == Code.STALE ? superseded() : failedFuture(failure))
         .thenCompose(_ -> {
+          blockedWrites.onOpened(key.volume(), key.slot());
           if (!current.containsAll(extent.current())) {
             extent.current().stream().filter(node -> !current.contains(node)).forEach(onEvicted);
             LOG.log(
@@ -211,25 +233,33 @@ public final class ExtentOpener {
     if (extent.phase() == ExtentMetadata.Phase.OPEN && candidates(extent, failed).isEmpty()) {
       return failBusyAfterDelay(key, extent);
     }
-    boolean full = !failed.isEmpty() && failed.values().stream().allMatch(Code.NO_SPACE::equals);
+    // With enough datanodes in service, only a lack of space leaves a new extent with too few.
+    boolean full =
+        failed.isEmpty()
+            ? extent.generation() == 0 && state.nodesInService() >= minReplicas(key)
+            : failed.values().stream().allMatch(Code.NO_SPACE::equals);
+    var reason =
+        failed.isEmpty()
+            ? "fewer than %d datanodes have free space".formatted(minReplicas(key))
+            : "the datanodes %s are full".formatted(String.join(", ", failed.keySet()));
+    if (!full) {
+      blockedWrites.onRefused(key.volume(), key.slot(), candidates(extent, failed).size(), false);
+    }
     return ClusterFutures.recover(
             term.commit(new ClusterMetadataCommand.AbortOpen(extent.pid(), extent.version())),
             _ -> superseded())
         .thenCompose(_ ->
             full && extent.phase() == ExtentMetadata.Phase.CLOSED
                 ? ClusterException.failure(
-                    Code.NO_SPACE,
-                    "the datanodes %s are full; delete snapshots, or add a disk or a datanode"
-                        .formatted(String.join(", ", failed.keySet())))
+                    Code.NO_SPACE, reason + "; delete snapshots, or add a disk or a datanode")
                 : failBusyAfterDelay(key, extent));
   }
 
   /// Delays the reply, so that a gateway that retries immediately does not flood the log.
   private CompletableFuture<ExtentMapEntry> failBusyAfterDelay(SlotKey key, ExtentMetadata extent) {
     var message =
-        ("extent %d needs %d of its replicas on %s to be available; writes wait until those"
-                + " datanodes are back or replaced")
-            .formatted(extent.pid(), minReplicas(key), String.join(", ", extent.located()));
+        "extent %d needs %d available replicas; writes wait until datanodes are back or replaced"
+            .formatted(extent.pid(), minReplicas(key));
     return term.sleep(term.timings().heartbeat().dividedBy(2))
         .thenCompose(_ -> ClusterException.failure(Code.BUSY, message));
   }
@@ -250,7 +280,7 @@ public final class ExtentOpener {
   }
 
   private int minReplicas(SlotKey key) {
-    return state.volume(key.volume()).map(it -> Math.max(1, it.options().minReplicas())).orElse(1);
+    return state.minReplicas(key.volume());
   }
 
   private static <T> CompletableFuture<T> superseded() {

@@ -57,6 +57,20 @@ public final class ExtentQuiesceCoordinator {
         uuids, () -> drain(active, term.nanos()).thenCompose(_ -> action.get()));
   }
 
+  /// Closes the extents that are open with fewer replicas than their volume's minimum, which has
+  /// been raised. Their next write then waits for repair.
+  public CompletableFuture<Ack> closeExtentsBelowMinimum() {
+    var closing =
+        state.openExtents(0, Integer.MAX_VALUE).stream()
+            .filter(
+                it -> it.current().size() < state.minReplicas(Objects.requireNonNull(it.writer())))
+            .map(it -> withExtentClosed(it.pid(), _ -> ClusterFutures.done()))
+            .toList();
+    return ClusterFutures.recover(
+        ClusterFutures.all(closing),
+        _ -> term.sleep(term.timings().heartbeat()).thenCompose(_ -> closeExtentsBelowMinimum()));
+  }
+
   /// Like [#withVolumesClosed], for one extent. Fails with `NOT_FOUND` if it has been deleted.
   public <T> CompletableFuture<T> withExtentClosed(
       long pid, Function<ExtentMetadata, CompletableFuture<T>> action) {

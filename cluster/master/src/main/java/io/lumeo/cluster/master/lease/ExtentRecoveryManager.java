@@ -6,10 +6,12 @@ import io.lumeo.cluster.master.repair.ResyncCoordinator;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.ExtentMetadata;
+import io.lumeo.cluster.metadata.PlacementResult;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.files.FileSegment;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
@@ -18,14 +20,20 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// Recovers the extents that a gateway left open: fences their replicas in a new generation,
 /// reconciles them, and commits the result.
+///
+/// A replica that misses a recovery becomes stale. Below a writer's minimum that would allow no
+/// write, and leave flushed data on too few current replicas. Such a recovery is therefore
+/// postponed until the replicas respond, the minimum is lowered, or repair or a snapshot needs the
+/// extent closed.
 public final class ExtentRecoveryManager {
   private static final Logger LOG = System.getLogger(ExtentRecoveryManager.class.getName());
   private static final int MAX_RUNNING = 128;
@@ -36,10 +44,22 @@ public final class ExtentRecoveryManager {
   private final ResyncCoordinator resyncCoordinator;
   private final Set<Long> running = new HashSet<>();
   private final Set<Long> stuck = new HashSet<>();
+  private final ExtentOpenBarrier openBarrier;
+  private final BlockedWriteTracker blockedWrites;
+
+  /// The time at which each extent's recovery was first postponed.
+  private final Map<Long, Long> postponedNanos = new HashMap<>();
+
   private long cursor;
 
   public ExtentRecoveryManager(
-      LeaderTermContext term, ReplicaFencer fencer, ResyncCoordinator resyncCoordinator) {
+      LeaderTermContext term,
+      ReplicaFencer fencer,
+      ResyncCoordinator resyncCoordinator,
+      ExtentOpenBarrier openBarrier,
+      BlockedWriteTracker blockedWrites) {
+    this.openBarrier = openBarrier;
+    this.blockedWrites = blockedWrites;
     this.term = term;
     this.state = term.state();
     this.fencer = fencer;
@@ -57,6 +77,7 @@ public final class ExtentRecoveryManager {
   }
 
   private void startMore() {
+    postponedNanos.keySet().removeIf(pid -> recovering(pid).isEmpty());
     int freeSlots = MAX_RUNNING - running.size();
     var page = state.recoveringExtents(cursor, freeSlots);
     if (freeSlots > 0) {
@@ -66,9 +87,9 @@ public final class ExtentRecoveryManager {
       long pid = extent.pid();
       if (fencer.allDown(extent.current())) {
         stuck.add(pid);
-      } else if (running.add(pid)) {
+      } else if (!postpone(extent, Map.of()) && running.add(pid)) {
         term.onComplete(
-            attempt(pid, Set.of(), false),
+            attempt(pid, Map.of(), false),
             _ -> {
               running.remove(pid);
               stuck.remove(pid);
@@ -84,7 +105,7 @@ public final class ExtentRecoveryManager {
   /// If a replica fails, starts over without it, as when opening an extent.
   ///
   /// @param resyncFailed whether an earlier reconciliation failed
-  private CompletableFuture<Ack> attempt(long pid, Set<String> failed, boolean resyncFailed) {
+  private CompletableFuture<Ack> attempt(long pid, Map<String, Code> failed, boolean resyncFailed) {
     return term.propose(new ClusterMetadataCommand.BeginRecovery(List.of(pid)))
         .thenCompose(begun -> {
           var extent =
@@ -94,14 +115,17 @@ public final class ExtentRecoveryManager {
           if (extent == null) {
             return ClusterFutures.done();
           }
-          var candidates =
-              extent.current().stream().filter(node -> !failed.contains(node)).toList();
+          var candidates = candidates(extent, failed);
           if (candidates.isEmpty()) {
             stuck.add(pid);
             return markIfLost(extent)
                 .thenCompose(_ ->
                     ClusterException.failure(
                         Code.BUSY, "no replica of extent " + pid + " is responding"));
+          }
+          if (postpone(extent, failed)) {
+            return ClusterException.failure(
+                Code.BUSY, "too few replicas of extent " + pid + " are responding");
           }
           return fencer
               .prepare(
@@ -111,8 +135,31 @@ public final class ExtentRecoveryManager {
               .thenCompose(result ->
                   result.failed().isEmpty()
                       ? reconcile(extent, result.prepared(), failed, resyncFailed)
-                      : attempt(pid, union(failed, result.failed().keySet()), resyncFailed));
+                      : attempt(pid, union(failed, result.failed()), resyncFailed));
         });
+  }
+
+  /// Decides whether to wait for silent replicas. One that has reported an error is not waited for.
+  private boolean postpone(ExtentMetadata extent, Map<String, Code> failed) {
+    var writer = Objects.requireNonNull(extent.writer());
+    int responsive = fencer.chooseReplicas(candidates(extent, failed), List.of(), 1).size();
+    long refusing = failed.values().stream().filter(code -> code != Code.UNREACHABLE).count();
+    // A volume without a lease cannot be read until it is recovered, but a segment can.
+    if (responsive >= state.minReplicas(writer)
+        || responsive + refusing >= extent.current().size()
+        || extent.phase() == ExtentMetadata.Phase.LOST
+        || (state.lease(writer).isEmpty() && !FileSegment.isSegment(writer))) {
+      return false;
+    }
+    stuck.remove(extent.pid());
+    blockedWrites.onRecoveryPostponed(extent, responsive);
+    long sinceNanos = postponedNanos.computeIfAbsent(extent.pid(), _ -> term.nanos());
+    return !openBarrier.isBlocked(writer, extent.pid())
+        || !term.hasElapsed(term.timings().down(), sinceNanos);
+  }
+
+  private static List<String> candidates(ExtentMetadata extent, Map<String, Code> failed) {
+    return extent.current().stream().filter(node -> !failed.containsKey(node)).toList();
   }
 
   /// An unreachable datanode may still accept the last gateway's writes and uphold its lease. A
@@ -133,7 +180,7 @@ public final class ExtentRecoveryManager {
   private CompletableFuture<Ack> reconcile(
       ExtentMetadata extent,
       Map<String, DatanodeRequest.PrepareResult> prepared,
-      Set<String> failed,
+      Map<String, Code> failed,
       boolean resyncFailed) {
     var positions = new HashMap<String, DatanodeRequest.@Nullable SessionPosition>();
     prepared.forEach((node, result) -> positions.put(node, result.position()));
@@ -151,22 +198,50 @@ public final class ExtentRecoveryManager {
             .filter(node ->
                 nodes.size() > 1 && (reference == null || !reference.equals(positions.get(node))))
             .toList();
-    return ClusterFutures.collectFailures(
-            differing,
-            node ->
-                resyncCoordinator.reconcile(
-                    extent, node, extent.pendingGeneration(), extent.pendingGeneration(), nodes))
+    return resync(extent, differing, nodes)
+        .thenCompose(failures ->
+            mustKeepFullReplicas(extent, nodes, failures)
+                ? resync(
+                    extent,
+                    nodes,
+                    nodes.stream()
+                        .sorted(Comparator.comparing(node -> !failures.containsKey(node)))
+                        .toList())
+                : CompletableFuture.completedFuture(failures))
         .thenCompose(failures -> {
           if (failures.isEmpty()) {
             return commit(extent, nodes);
           }
           // The first failure may be caused by a source, which the next prepare will detect.
-          var evicted = new TreeSet<>(resyncFailed ? failures.keySet() : Set.of());
-          if (evicted.containsAll(nodes)) {
+          var evicted = new TreeMap<String, Code>();
+          if (resyncFailed) {
+            failures.forEach((node, failure) -> evicted.put(node, failure.code()));
+          }
+          if (evicted.keySet().containsAll(nodes)) {
             evicted.remove(nodes.getFirst());
           }
           return attempt(extent.pid(), union(failed, evicted), true);
         });
+  }
+
+  private CompletableFuture<Map<String, ClusterException>> resync(
+      ExtentMetadata extent, List<String> targets, List<String> sources) {
+    long generation = extent.pendingGeneration();
+    return ClusterFutures.collectFailures(
+        targets,
+        node -> resyncCoordinator.reconcile(extent, node, generation, generation, sources));
+  }
+
+  /// Whether replicas that lack the space for the last writes are needed for the minimum, and
+  /// cannot be replaced. They then become the source, and the gateway resends those writes.
+  private boolean mustKeepFullReplicas(
+      ExtentMetadata extent, List<String> nodes, Map<String, ClusterException> failures) {
+    var writer = Objects.requireNonNull(extent.writer());
+    return !failures.isEmpty()
+        && failures.values().stream().allMatch(it -> it.code() == Code.NO_SPACE)
+        && nodes.size() - failures.size() < state.minReplicas(writer)
+        && state.lease(writer).isPresent()
+        && state.placeReplica(extent.pid(), Set.of()) instanceof PlacementResult.None;
   }
 
   private CompletableFuture<Ack> commit(ExtentMetadata extent, List<String> nodes) {
@@ -182,9 +257,9 @@ public final class ExtentRecoveryManager {
     return state.extent(pid).filter(extent -> extent.phase().needsRecovery());
   }
 
-  private static Set<String> union(Set<String> some, Set<String> others) {
-    var all = new TreeSet<>(some);
-    all.addAll(others);
+  private static Map<String, Code> union(Map<String, Code> some, Map<String, Code> others) {
+    var all = new TreeMap<>(some);
+    all.putAll(others);
     return all;
   }
 }

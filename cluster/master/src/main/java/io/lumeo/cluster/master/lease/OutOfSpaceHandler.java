@@ -88,7 +88,7 @@ public final class OutOfSpaceHandler {
   /// Replicas that stay behind will be evicted, so at least the volume's minimum must move.
   private boolean hasEnoughTargets(ExtentMetadata extent, MasterRequest.RelocateExtent request) {
     var excluded = excludedNodes(request.full());
-    int needed = state.volume(request.lease().volume()).orElseThrow().options().minReplicas();
+    int needed = state.minReplicas(request.lease().volume());
     for (int found = 0; found < needed; found++) {
       var target = chooseTarget(extent.pid(), excluded);
       if (target.isEmpty()) {

@@ -12,6 +12,7 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.ReplicatedLog;
+import io.lumeo.problem.RemedyAction;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
@@ -65,9 +66,9 @@ public final class MembershipManager {
         if (member.node().equals(added.node()) || member.address().equals(added.address())) {
           return ClusterException.failure(
               Code.ALREADY_EXISTS,
-              ("master %s already exists at %s; choose another name and address, or remove"
-                      + " the existing master first")
-                  .formatted(member.node(), member.address()));
+              ("master %s already exists at %s; choose another name and address, remove the existing master first, or change its address with %s")
+                  .formatted(
+                      member.node(), member.address(), RemedyAction.MOVE_MASTERS.of().command()));
         }
       }
       var members = new ArrayList<>(masters.members());

@@ -16,7 +16,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -32,15 +31,24 @@ public final class RepairScheduler {
   private static final int MAX_COPIES_PER_TARGET = 4;
   private static final int MAX_EXTENTS = 256;
   private static final int PAGE_SIZE = 256;
-  private static final String QUEUED = "waiting for other replicas to be copied first";
+  private static final Wait QUEUED =
+      new Wait("waiting for other replicas to be copied first", true);
+
+  /// @param queued whether the wait ends by itself
+  private record Wait(String reason, boolean queued) {
+    static Wait blocked(String reason) {
+      return new Wait(reason, false);
+    }
+  }
 
   private final LeaderTermContext term;
   private final ClusterState state;
   private final FailureDetector detector;
   private final ReplicaMover mover;
+  private final Supplier<List<ExtentMetadata>> urgent;
   private final FlappingReplicaDetector flappingDetector;
   private final Map<Long, RepairBackoff> backoffs = new HashMap<>();
-  private final List<String> waitReasons = new ArrayList<>();
+  private final List<Wait> waits = new ArrayList<>();
 
   /// The scan position in each repair queue, which advances when an entire page is blocked.
   private final long[] cursors = new long[4];
@@ -48,7 +56,15 @@ public final class RepairScheduler {
   private boolean planning;
   private boolean degraded;
 
-  public RepairScheduler(LeaderTermContext term, FailureDetector detector, ReplicaMover mover) {
+  /// Creates a scheduler.
+  ///
+  /// @param urgent the extents for which writers wait, which are repaired first
+  public RepairScheduler(
+      LeaderTermContext term,
+      FailureDetector detector,
+      ReplicaMover mover,
+      Supplier<List<ExtentMetadata>> urgent) {
+    this.urgent = urgent;
     this.term = term;
     this.state = term.state();
     this.detector = detector;
@@ -59,32 +75,38 @@ public final class RepairScheduler {
 
   /// A reason for each extent that was last seen waiting, or whose reservation cannot be moved.
   public Stream<String> waitReasons() {
-    return Stream.concat(waitReasons.stream(), state.blockedReservations(PAGE_SIZE).stream());
+    return allWaits().map(Wait::reason);
   }
 
   /// Returns the wait reasons that will not resolve automatically.
   public Stream<String> blockReasons() {
-    return waitReasons().filter(reason -> !reason.equals(QUEUED));
+    return allWaits().filter(wait -> !wait.queued()).map(Wait::reason);
   }
 
   boolean isIdle() {
-    return mover.claimedExtents() == 0 && !waitReasons.contains(QUEUED);
+    return mover.claimedExtents() == 0 && waits.stream().noneMatch(Wait::queued);
+  }
+
+  private Stream<Wait> allWaits() {
+    return Stream.concat(
+        waits.stream(), state.blockedReservations(PAGE_SIZE).stream().map(Wait::blocked));
   }
 
   private void plan() {
     planning = false;
     logChange();
-    waitReasons.clear();
+    waits.clear();
     backoffs
         .values()
         .removeIf(it -> term.hasElapsed(term.timings().down().multipliedBy(12), it.nanos()));
+    urgent.get().stream().filter(this::isUnderReplicated).forEach(this::scheduleRepair);
     for (int upReplicas : new int[] {1, 2, 3, 0}) {
       var page = state.extentsToRepair(upReplicas, cursors[upReplicas], PAGE_SIZE);
       boolean advancing = false;
       for (var extent : page) {
         var wait = scheduleRepair(extent);
-        wait.ifPresent(waitReasons::add);
-        advancing |= mover.isClaimed(extent.pid()) || wait.filter(QUEUED::equals).isPresent();
+        wait.ifPresent(waits::add);
+        advancing |= mover.isClaimed(extent.pid()) || wait.filter(Wait::queued).isPresent();
       }
       if (!advancing) {
         cursors[upReplicas] = page.size() < PAGE_SIZE ? 0 : page.getLast().pid();
@@ -105,7 +127,7 @@ public final class RepairScheduler {
   }
 
   /// Starts the repair of an extent, or returns the reason why it must wait.
-  private Optional<String> scheduleRepair(ExtentMetadata extent) {
+  private Optional<Wait> scheduleRepair(ExtentMetadata extent) {
     long pid = extent.pid();
     if (mover.isClaimed(pid)) {
       return Optional.empty();
@@ -125,14 +147,14 @@ public final class RepairScheduler {
       ancestors.addFirst(parent.get());
     }
     for (var ancestor : ancestors) {
-      if (mover.isClaimed(ancestor.pid()) || startCopy(ancestor).orElse(QUEUED).equals(QUEUED)) {
+      if (mover.isClaimed(ancestor.pid()) || startCopy(ancestor).orElse(QUEUED).queued()) {
         return Optional.of(QUEUED);
       }
     }
     return startCopy(extent);
   }
 
-  private Optional<String> startCopy(ExtentMetadata extent) {
+  private Optional<Wait> startCopy(ExtentMetadata extent) {
     long pid = extent.pid();
     var paused = backoffReason(extent);
     if (paused.isPresent()) {
@@ -140,7 +162,7 @@ public final class RepairScheduler {
     }
     var noSource = missingSourceReason(extent);
     if (noSource.isPresent()) {
-      return noSource;
+      return noSource.map(Wait::blocked);
     }
     var backoff = backoffs.get(pid);
     var flapping = flappingDetector.flappingNode(pid);
@@ -149,16 +171,17 @@ public final class RepairScheduler {
     var target = chooseTarget(extent, avoid);
     if (target instanceof PlacementResult.None && flapping.isPresent()) {
       return Optional.of(
-          ("datanode %s keeps falling behind on writes; check its disks and its connection"
-                  + " to the gateways")
-              .formatted(flapping.get()));
+          Wait.blocked(
+              ("datanode %s keeps falling behind on writes; check its disks and its connection"
+                      + " to the gateways")
+                  .formatted(flapping.get())));
     }
     if (target instanceof PlacementResult.None && backoff != null) {
       backoffs.put(pid, backoff.withoutExclusions());
       target = chooseTarget(extent, Set.of());
     }
     return switch (target) {
-      case PlacementResult.None(var reason) -> Optional.of(reason);
+      case PlacementResult.None(var reason) -> Optional.of(Wait.blocked(reason));
       case PlacementResult.Found(var node) when mover.copiesTo(node) >= MAX_COPIES_PER_TARGET ->
           Optional.of(QUEUED);
       case PlacementResult.Found(var node) -> {
@@ -262,10 +285,10 @@ public final class RepairScheduler {
     }
   }
 
-  private Optional<String> backoffReason(ExtentMetadata extent) {
+  private Optional<Wait> backoffReason(ExtentMetadata extent) {
     return Optional.ofNullable(backoffs.get(extent.pid()))
         .filter(backoff -> backoff.isActive(term))
-        .map(backoff -> Objects.requireNonNullElse(backoff.reason(), QUEUED));
+        .map(backoff -> Optional.ofNullable(backoff.reason()).map(Wait::blocked).orElse(QUEUED));
   }
 
   private boolean isUnderReplicated(ExtentMetadata extent) {

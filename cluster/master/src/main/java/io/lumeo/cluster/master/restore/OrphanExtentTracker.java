@@ -11,7 +11,9 @@ import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.ReplicaCounts;
 import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.cluster.protocol.status.MasterRestoreReport;
@@ -70,12 +72,28 @@ public final class OrphanExtentTracker {
 
   CompletableFuture<Ack> adopt(ClusterAdminRequest.Adopt request) {
     return term.commit(
-        new ClusterMetadataCommand.AdoptOrphans(
-            request.orphanId(),
-            request.uuid(),
-            request.name(),
-            request.baseSnapshot(),
-            term.loop().now()));
+            new ClusterMetadataCommand.AdoptOrphans(
+                request.orphanId(),
+                request.uuid(),
+                request.name(),
+                request.baseSnapshot(),
+                term.loop().now()))
+        .thenCompose(_ ->
+            request.baseSnapshot() == null
+                ? setDefaultMinimum(request.uuid())
+                : ClusterFutures.done());
+  }
+
+  /// This is refused while a master runs protocol 1.1. The doctor then reports the volume.
+  private CompletableFuture<Ack> setDefaultMinimum(String uuid) {
+    var change = new ClusterVolumeChange.SetReplicas(uuid, ReplicaCounts.DEFAULT);
+    return ClusterFutures.recover(
+        term.commit(
+            new ClusterMetadataCommand.ChangeVolumes("adopt-" + uuid, change, term.loop().now())),
+        failure ->
+            failure.code() == Code.REFUSED
+                ? ClusterFutures.done()
+                : CompletableFuture.failedFuture(failure));
   }
 
   CompletableFuture<Ack> discard(String id) {

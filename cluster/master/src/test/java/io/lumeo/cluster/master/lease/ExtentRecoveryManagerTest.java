@@ -36,7 +36,13 @@ class ExtentRecoveryManagerTest {
         master.await(
             new ExtentOpener(term, new ExtentOpenBarrier(term), fencer, _ -> {}).open(open));
     master.await(term.commit(new ClusterMetadataCommand.EndLease("v", epoch)));
-    recovery = new ExtentRecoveryManager(term, fencer, new ResyncCoordinator(term));
+    recovery =
+        new ExtentRecoveryManager(
+            term,
+            fencer,
+            new ResyncCoordinator(term),
+            new ExtentOpenBarrier(term),
+            new BlockedWriteTracker(term));
   }
 
   @Test

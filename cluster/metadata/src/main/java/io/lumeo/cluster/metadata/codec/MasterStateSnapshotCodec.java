@@ -40,9 +40,9 @@ public final class MasterStateSnapshotCodec {
   private static final String MAGIC = "lumeofs-state";
   private static final int FORMAT = 2;
 
-  /// The same layout, but with Object Lock or lifecycle rules. A master of protocol 1.1 would
-  /// ignore them, so it must not load such a snapshot.
-  private static final int BUCKET_CONFIG_FORMAT = 3;
+  /// The same layout, but with Object Lock, lifecycle rules or changed replica counts. A master of
+  /// protocol 1.1 would ignore them, so it must not load such a snapshot.
+  private static final int EXTENDED_FORMAT = 3;
 
   private MasterStateSnapshotCodec() {}
 
@@ -90,7 +90,11 @@ public final class MasterStateSnapshotCodec {
     }
 
     void run() throws IOException {
-      out.text(MAGIC).number(tables.files.hasBucketConfigs() ? BUCKET_CONFIG_FORMAT : FORMAT);
+      out.text(MAGIC)
+          .number(
+              tables.files.hasBucketConfigs() || hasChangedReplicaCounts()
+                  ? EXTENDED_FORMAT
+                  : FORMAT);
       out.number(tables.geometry.blockBytes()).number(tables.geometry.extentBlocks());
       out.number(tables.commandIndex).number(tables.lastPid).constant(tables.profile);
       out.flag(tables.repair.rebalancing()).number(tables.repair.bytesPerSecond());
@@ -106,6 +110,15 @@ public final class MasterStateSnapshotCodec {
       writeRows(tables.staleLineages, this::writeLineage);
       BackupLogEntryCodec.write(out, tables);
       frames.write(stream, out.drain());
+    }
+
+    private boolean hasChangedReplicaCounts() {
+      return tables.volumes.values().stream()
+              .anyMatch(row -> row.volume.options().replicas() != row.lineage.initialReplicas)
+          || tables.files.rules.values().stream()
+              .anyMatch(it -> it.redundancy().minReplicas() != null)
+          || tables.files.segments.values().stream()
+              .anyMatch(it -> it.redundancy.minReplicas() != null);
     }
 
     private <T> void writeRows(Collection<T> rows, Consumer<T> write) throws IOException {
@@ -166,7 +179,7 @@ public final class MasterStateSnapshotCodec {
       if (lineages.add(lineage)) {
         var stripe = lineage.stripe;
         if (stripe == null) {
-          out.number(lineage.replicas).optionalText(lineage.preferLocal);
+          out.number(lineage.initialReplicas).optionalText(lineage.preferLocal);
         } else {
           out.number(0).number(stripe.data).number(stripe.blocks);
         }
@@ -218,12 +231,12 @@ public final class MasterStateSnapshotCodec {
     private void readHeader() throws ClusterException {
       BinaryDecoder.require(in.text().equals(MAGIC), "bad magic number");
       int format = in.integer();
-      if (format != FORMAT && format != BUCKET_CONFIG_FORMAT) {
+      if (format != FORMAT && format != EXTENDED_FORMAT) {
         throw new ClusterException(
             Code.INVALID,
             ("the master's metadata snapshot has format %d, but this release supports"
                     + " format %d; upgrade Lumeo")
-                .formatted(format, BUCKET_CONFIG_FORMAT));
+                .formatted(format, EXTENDED_FORMAT));
       }
       var geometry = new ExtentGeometry(in.integer(), in.integer());
       if (!geometry.equals(tables.geometry)) {
@@ -306,7 +319,7 @@ public final class MasterStateSnapshotCodec {
 
     private ExtentRow readExtentRef(VolumeMetadata volume) {
       var extent = tables.extents.require(in.number());
-      extent.adjustRefCount(volume.requiredProvisioning(), 1);
+      extent.adjustRefCount(volume, 1);
       return extent;
     }
 

@@ -1,6 +1,7 @@
 package io.lumeo.cluster.metadata.codec;
 
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
+import io.lumeo.cluster.protocol.ReplicaCounts;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.common.binary.BinaryDecoder;
 import io.lumeo.common.binary.BinaryEncoder;
@@ -36,6 +37,11 @@ public final class ProtocolRecordCodec {
       case ClusterVolumeChange.Delete c -> out.number(7).text(c.volume());
       case ClusterVolumeChange.Batch c -> out.number(8).list(c.changes(), each -> write(out, each));
       case ClusterVolumeChange.RequireTags c -> out.number(9).text(c.volume()).texts(c.tags());
+      case ClusterVolumeChange.SetReplicas c ->
+          out.number(10)
+              .text(c.volume())
+              .number(c.counts().replicas())
+              .number(c.counts().minReplicas());
     };
   }
 
@@ -62,6 +68,9 @@ public final class ProtocolRecordCodec {
       case 7 -> new ClusterVolumeChange.Delete(in.text());
       case 8 -> new ClusterVolumeChange.Batch(in.list(() -> readChange(in)));
       case 9 -> new ClusterVolumeChange.RequireTags(in.text(), in.sortedTexts());
+      case 10 ->
+          new ClusterVolumeChange.SetReplicas(
+              in.text(), new ReplicaCounts(in.integer(), in.integer()));
       default -> throw new IllegalArgumentException("unknown volume change type " + kind);
     };
   }

@@ -90,6 +90,12 @@ public final class FileChangeHandler {
       case ClusterFileChange.CompleteUpload c -> completeUpload(c);
       case ClusterFileChange.AbortUpload c -> abortUpload(c);
       case ClusterFileChange.SetRule c -> setRule(c.rule());
+      case ClusterFileChange.SetRuleReplicas c -> {
+        setRule(c.rule());
+        if (c.existingFiles()) {
+          segments.applyReplicaCount(c.rule());
+        }
+      }
       case ClusterFileChange.RemoveRule c -> removeRule(c.prefix());
       case ClusterFileChange.EnableVersioning c -> enableVersioning(directory(c.bucket()));
       case ClusterFileChange.EndVersioning c -> endVersioning(c.bucket());

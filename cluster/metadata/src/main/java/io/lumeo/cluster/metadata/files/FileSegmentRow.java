@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// The mutable state of a [FileSegment], with its referenced spans.
 public final class FileSegmentRow {
   public final long id;
-  public final RedundancyPolicy redundancy;
+  public RedundancyPolicy redundancy;
 
   /// Sorted by offset and non-overlapping.
   public final List<FileSpanRow> spans = new ArrayList<>();

@@ -33,7 +33,7 @@ public final class RebalancePlanner {
   }
 
   public @Nullable DatanodeRow chooseSurplusReplica(ExtentRow extent) {
-    int wanted = extent.lineage.replicas;
+    int wanted = extent.targetReplicas();
     if (extent.replicas.length <= wanted || tables.accounting.healthyReplicas(extent) < wanted) {
       return null;
     }
@@ -87,7 +87,7 @@ public final class RebalancePlanner {
     for (var extent : page) {
       if (extent.refCount > 0
           && extent.generation > 0
-          && extent.replicas.length == extent.lineage.replicas) {
+          && extent.replicas.length == extent.targetReplicas()) {
         var located = tables.located(extent);
         if (distinct(located, DatanodeStatus::zone) < Math.min(located.size(), zones)
             || distinct(located, DatanodeStatus::host) < Math.min(located.size(), hosts)
@@ -197,7 +197,7 @@ public final class RebalancePlanner {
         && extent.refCount > 0
         && !extent.isThin()
         && extent.requiredProvisioning() == extent.provisioning
-        && extent.replicas.length == extent.lineage.replicas
+        && extent.replicas.length == extent.targetReplicas()
         && tables.accounting.healthyReplicas(extent) == extent.replicas.length;
   }
 
@@ -243,7 +243,7 @@ public final class RebalancePlanner {
     return extent.refCount > 0
         && tables.satisfiesAntiAffinity(to, extent)
         && extent.replicaIndex(to) < 0
-        && extent.replicas.length == extent.lineage.replicas
+        && extent.replicas.length == extent.targetReplicas()
         && tables.accounting.upReplicas(extent) == extent.replicas.length
         && (!isOnlyLocal(from, extent, others) || to.isLocalTo(extent.lineage))
         && ReplicaPlacementPolicy.colocationScore(to, others)

@@ -34,14 +34,14 @@ public final class ReplicaPlacementPolicy {
     this.tables = tables;
   }
 
-  /// Chooses datanodes for an unplaced thick extent. If too few are in service, it uses each of
-  /// them, and the scan adds the remaining replicas later.
+  /// Chooses datanodes for a thick extent that has too few. If too few are in service, it uses each
+  /// of them, and the scan adds the remaining replicas later.
   ///
   /// @throws ClusterException `REFUSED` if the cluster has too few datanodes, `BUSY` if none is in
   ///   service, `NO_SPACE` if too few have free space
   public List<DatanodeRow> forReservation(ClusterVolumeRow volume, ExtentRow extent)
       throws ClusterException {
-    int wanted = extent.lineage.replicas;
+    int wanted = extent.targetReplicas();
     if (tables.nodes.size() < wanted) {
       throw new ClusterException(
           Code.REFUSED,
@@ -72,7 +72,7 @@ public final class ReplicaPlacementPolicy {
     int minReplicas = volume.volume.options().minReplicas();
     var nodes =
         fillPlacement(extent, requirement(provisioning, child), DatanodeRow::acceptsReplicas);
-    if (child && nodes.size() < extent.lineage.replicas) {
+    if (child && nodes.size() < extent.targetReplicas()) {
       nodes =
           fillPlacement(
               extent, requirement(ExtentProvisioningType.THIN, true), DatanodeRow::acceptsReplicas);
@@ -222,7 +222,10 @@ public final class ReplicaPlacementPolicy {
     var located = tables.located(extent);
     var chosen = new ArrayList<>(located);
     chosen.removeIf(keep.negate());
-    int wanted = extent.lineage.replicas;
+    int wanted = extent.targetReplicas();
+    while (chosen.size() > wanted) {
+      chosen.removeLast(); // the replica count was lowered
+    }
     while (chosen.size() < wanted) {
       var best = chooseBest(tables.nodes.values(), extent, chosen, requirement);
       if (best == null) {
@@ -295,7 +298,7 @@ public final class ReplicaPlacementPolicy {
 
   /// A datanode whose disks have all failed counts as unavailable, not full, so writers wait for
   /// it.
-  private int inService() {
+  public int inService() {
     int count = 0;
     for (var node : tables.nodes.values()) {
       count += node.acceptsReplicas() && node.space.validBytes() > 0 ? 1 : 0;

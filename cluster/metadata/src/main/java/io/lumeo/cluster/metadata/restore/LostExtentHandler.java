@@ -93,9 +93,9 @@ public final class LostExtentHandler {
     if (!lost.isQuiescent()) {
       tables.updateVersioned(lost, lost::close);
     }
-    tables.update(lost, () -> lost.adjustRefCount(provisioning, -1));
+    tables.update(lost, () -> lost.adjustRefCount(row.volume, -1));
     var empty = tables.allocate(row.lineage, null, provisioning);
-    tables.update(empty, () -> empty.adjustRefCount(provisioning, 1));
+    tables.update(empty, () -> empty.adjustRefCount(row.volume, 1));
     row.slots[slot] = empty;
     row.cow.clear(slot);
     row.resumableEpoch = 0;

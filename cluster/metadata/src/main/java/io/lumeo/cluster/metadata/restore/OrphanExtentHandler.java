@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Lists the orphan extents left by a restore, and adopts them into volumes.
 public final class OrphanExtentHandler {
+  /// As in 0.1.0, whose log entries must replay identically. The leader then raises the minimum.
   private static final ClusterVolumeChange.Options THIN =
       new ClusterVolumeChange.Options(3, 1, false, null, false);
 
@@ -98,7 +99,7 @@ public final class OrphanExtentHandler {
     tables.updateVersioned(
         extent,
         () -> {
-          extent.adjustRefCount(provisioning, 1);
+          extent.adjustRefCount(row.volume, 1);
           extent.provisionIndex = tables.nextCommandIndex();
           extent.assignTo(
               orphan.nodes().stream().map(tables.nodes::get).filter(Objects::nonNull).toList());
@@ -109,7 +110,7 @@ public final class OrphanExtentHandler {
         });
     row.slots[slot] = extent;
     row.cow.clear(slot);
-    tables.update(replaced, () -> replaced.adjustRefCount(provisioning, -1));
+    tables.update(replaced, () -> replaced.adjustRefCount(row.volume, -1));
     tables.backups.orphans.remove(orphan.pid());
     return replaced;
   }

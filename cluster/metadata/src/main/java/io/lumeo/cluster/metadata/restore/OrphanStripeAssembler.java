@@ -61,7 +61,7 @@ public final class OrphanStripeAssembler {
     tables.updateVersioned(
         extent,
         () -> {
-          extent.adjustRefCount(ExtentProvisioningType.THIN, 1);
+          extent.adjustRefCount(row.volume, 1);
           extent.generation = orphan == null ? tables.nextCommandIndex() : orphan.generation();
           if (orphan != null) {
             extent.assignTo(List.of(requireNonNull(tables.nodes.get(orphan.nodes().getFirst()))));

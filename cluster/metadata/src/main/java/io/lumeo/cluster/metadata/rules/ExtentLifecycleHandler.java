@@ -65,7 +65,8 @@ final class ExtentLifecycleHandler {
           "generation %d of extent %d is no longer pending; reopen the extent"
               .formatted(command.generation(), command.pid()));
     }
-    if (!mayBeCurrent(extent, command.current())) {
+    if (!mayBeCurrent(extent, command.current())
+        || command.current().size() < row.volume.options().minReplicas()) {
       throw new ClusterException(
           Code.STALE,
           ("datanodes %s cannot be recorded as holding the current replicas of extent %d;"
@@ -78,7 +79,7 @@ final class ExtentLifecycleHandler {
       row.pendingChildren.remove(slot);
       row.slots[slot] = extent;
       row.cow.clear(slot);
-      tables.update(inSlot, () -> inSlot.adjustRefCount(row.volume.requiredProvisioning(), -1));
+      tables.update(inSlot, () -> inSlot.adjustRefCount(row.volume, -1));
     }
     return extent.pid;
   }
@@ -169,7 +170,7 @@ final class ExtentLifecycleHandler {
         child,
         () -> {
           child.debt = debt;
-          child.adjustRefCount(provisioning, 1);
+          child.adjustRefCount(row.volume, 1);
         });
     row.pendingChildren.put(slot, child);
     reserveGeneration(row, child, nodes);

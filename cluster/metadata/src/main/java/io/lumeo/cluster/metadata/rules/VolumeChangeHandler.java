@@ -31,7 +31,6 @@ public final class VolumeChangeHandler {
     FORCED
   }
 
-  private static final int MAX_REPLICAS = 3;
   private static final int MAX_NAME_LENGTH = 255;
 
   private final ClusterMetadataTables tables;
@@ -82,6 +81,7 @@ public final class VolumeChangeHandler {
       case ClusterVolumeChange.Rollback c -> Stream.of(c.volume(), c.snapshot());
       case ClusterVolumeChange.Update c ->
           Stream.of(c.volume(), Objects.requireNonNullElse(c.name(), ""));
+      case ClusterVolumeChange.SetReplicas c -> Stream.of(c.volume());
       case ClusterVolumeChange.RequireTags c -> Stream.of(c.volume());
       case ClusterVolumeChange.Delete c -> Stream.of(c.volume());
       case ClusterVolumeChange.Snapshot c ->
@@ -103,6 +103,7 @@ public final class VolumeChangeHandler {
       case ClusterVolumeChange.Create _,
           ClusterVolumeChange.Grow _,
           ClusterVolumeChange.RequireTags _,
+          ClusterVolumeChange.SetReplicas _,
           ClusterVolumeChange.Rollback _,
           ClusterVolumeChange.Update _,
           ClusterVolumeChange.Delete _ -> {}
@@ -144,6 +145,7 @@ public final class VolumeChangeHandler {
       case ClusterVolumeChange.Rollback c -> rollBack(c);
       case ClusterVolumeChange.Update c -> update(c);
       case ClusterVolumeChange.RequireTags c -> requireTags(c);
+      case ClusterVolumeChange.SetReplicas c -> setReplicas(c);
       case ClusterVolumeChange.Delete c ->
           transaction.remove(requireUnused(tables.volume(c.volume())));
       case ClusterVolumeChange.Snapshot c -> {
@@ -161,14 +163,7 @@ public final class VolumeChangeHandler {
 
   private void create(ClusterVolumeChange.Create change) throws ClusterException {
     var options = change.options();
-    if (options.replicas() > MAX_REPLICAS
-        || options.minReplicas() < 1
-        || options.minReplicas() > options.replicas()) {
-      throw invalid(
-          ("volume %s cannot have %d replicas with a minimum of %d required for writes; use"
-                  + " 1 to %d replicas and a minimum between 1 and the replica count")
-              .formatted(change.name(), options.replicas(), options.minReplicas(), MAX_REPLICAS));
-    }
+    options.counts().validate("volume " + change.name());
     long sizeBytes = validateSize(change.name(), change.sizeBytes());
     var volume =
         new VolumeMetadata(
@@ -303,6 +298,34 @@ public final class VolumeChangeHandler {
       transaction.updateMetadata(row, volume);
     } else {
       runAndReserve(row, () -> transaction.updateMetadata(row, volume));
+    }
+  }
+
+  /// Repair adds and removes the replicas of written extents afterwards.
+  private void setReplicas(ClusterVolumeChange.SetReplicas change) throws ClusterException {
+    var row = requireNotTrashed(change.volume());
+    var counts = change.counts();
+    counts.validate(row.toString());
+    boolean raised = counts.replicas() > row.volume.options().replicas();
+    for (var member : List.copyOf(row.lineage.members.values())) {
+      if (member == row
+          || (member.volume.snapshot() && row.uuid().equals(member.volume.origin()))) {
+        transaction.updateMetadata(member, member.volume.withCounts(counts));
+      }
+    }
+    if (raised && row.volume.requiredProvisioning() != ExtentProvisioningType.THIN) {
+      reserveAddedReplicas(row);
+    }
+  }
+
+  /// Rejects a higher count for which a thick volume has no space. A replica that is added to a
+  /// written extent is stale until repair fills it.
+  private void reserveAddedReplicas(ClusterVolumeRow row) throws ClusterException {
+    var placement = new ReplicaPlacementPolicy(tables);
+    for (var extent : row.slots) {
+      if (extent.replicas.length < extent.targetReplicas()) {
+        transaction.place(extent, placement.forReservation(row, extent));
+      }
     }
   }
 

@@ -1,6 +1,5 @@
 package io.lumeo.cluster.metadata.rules;
 
-import io.lumeo.cluster.metadata.ExtentProvisioningType;
 import io.lumeo.cluster.metadata.VolumeMetadata;
 import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
@@ -93,9 +92,12 @@ public final class VolumeTransaction {
   public void updateMetadata(ClusterVolumeRow row, VolumeMetadata volume) {
     saveForUndo(row);
     var before = row.volume;
-    if (before.requiredProvisioning() != volume.requiredProvisioning()) {
-      adjustReferences(row.slots, volume.requiredProvisioning(), 1);
-      adjustReferences(row.slots, before.requiredProvisioning(), -1);
+    if (before.requiredProvisioning() != volume.requiredProvisioning()
+        || before.options().replicas() != volume.options().replicas()) {
+      for (var extents : List.of(row.slots, row.pendingChildren.values().toArray(ExtentRow.NONE))) {
+        adjustReferences(extents, volume, 1);
+        adjustReferences(extents, before, -1);
+      }
     }
     setMetadata(row, volume);
     undoLog.push(() -> setMetadata(row, before));
@@ -115,14 +117,14 @@ public final class VolumeTransaction {
       Arrays.asList(added).reversed().forEach(tables::removeExtent);
       tables.lastPid = lastPid;
     });
-    adjustReferences(added, row.volume.requiredProvisioning(), 1);
+    adjustReferences(added, row.volume, 1);
     row.slots = slots;
   }
 
   /// Copies the extent table of `source` to `target`, and marks both copy-on-write.
   void copyTable(ClusterVolumeRow source, ClusterVolumeRow target) {
     clearTable(target);
-    adjustReferences(source.slots, target.volume.requiredProvisioning(), 1);
+    adjustReferences(source.slots, target.volume, 1);
     target.slots = source.slots.clone();
     target.mappedBytes = source.mappedBytes;
     share(source);
@@ -141,19 +143,20 @@ public final class VolumeTransaction {
     row.cow = all;
   }
 
-  /// Assigns an unplaced extent to datanodes.
+  /// Assigns an extent to more datanodes.
   void place(ExtentRow extent, List<DatanodeRow> nodes) {
     long version = extent.version;
+    var replicas = extent.replicas;
     tables.updateVersioned(extent, () -> extent.assignTo(nodes));
     undoLog.push(() -> {
-      tables.update(extent, () -> extent.replicas = ExtentRow.NO_REPLICAS);
+      tables.update(extent, () -> extent.replicas = replicas);
       extent.version = version;
     });
   }
 
   private void clearTable(ClusterVolumeRow row) {
     saveForUndo(row);
-    adjustReferences(row.slots, row.volume.requiredProvisioning(), -1);
+    adjustReferences(row.slots, row.volume, -1);
     for (int slot = 0; slot < row.slots.length; slot++) {
       released.put(row.slots[slot], slot);
     }
@@ -191,16 +194,14 @@ public final class VolumeTransaction {
     tables.add(row);
   }
 
-  private void adjustReferences(
-      ExtentRow[] extents, ExtentProvisioningType provisioning, int sign) {
-    applyReferenceDelta(extents, provisioning, sign);
-    undoLog.push(() -> applyReferenceDelta(extents, provisioning, -sign));
+  private void adjustReferences(ExtentRow[] extents, VolumeMetadata volume, int sign) {
+    applyReferenceDelta(extents, volume, sign);
+    undoLog.push(() -> applyReferenceDelta(extents, volume, -sign));
   }
 
-  private void applyReferenceDelta(
-      ExtentRow[] extents, ExtentProvisioningType provisioning, int sign) {
+  private void applyReferenceDelta(ExtentRow[] extents, VolumeMetadata volume, int sign) {
     for (var extent : extents) {
-      tables.update(extent, () -> extent.adjustRefCount(provisioning, sign));
+      tables.update(extent, () -> extent.adjustRefCount(volume, sign));
     }
   }
 }

@@ -99,7 +99,8 @@ public final class ExtentAccounting {
       return false;
     }
     boolean thin = extent.requiredProvisioning() == ExtentProvisioningType.THIN;
-    return healthyReplicas(extent) < (thin ? extent.replicas.length : extent.lineage.replicas);
+    return extent.replicas.length > extent.targetReplicas()
+        || healthyReplicas(extent) < (thin ? extent.replicas.length : extent.targetReplicas());
   }
 
   /// Adds an extent to the indexes and totals, or removes it if `sign` is negative.
@@ -136,7 +137,7 @@ public final class ExtentAccounting {
       return;
     }
     int up = upReplicas(extent);
-    int wanted = extent.lineage.replicas;
+    int wanted = extent.targetReplicas();
     degraded += up < wanted ? sign : 0;
     unavailable += up == 0 ? sign : 0;
     if (extent.replicas.length != wanted || healthyReplicas(extent) != wanted) {

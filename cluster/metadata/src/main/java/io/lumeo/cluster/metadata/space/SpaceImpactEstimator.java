@@ -138,7 +138,7 @@ public final class SpaceImpactEstimator {
       if (!row.volume.snapshot()) {
         boolean thin = row.volume.requiredProvisioning() == ExtentProvisioningType.THIN;
         long stepBytes = thin ? tables.geometry.blockBytes() : tables.geometry.extentBytes();
-        bytes += stepBytes * row.lineage.replicas * entry.getValue().cardinality();
+        bytes += stepBytes * row.volume.options().replicas() * entry.getValue().cardinality();
       }
     }
     return bytes;
@@ -187,7 +187,7 @@ public final class SpaceImpactEstimator {
                   here.size(),
                   (int) only,
                   validBytes - disk.capacityBytes(),
-                  only == 0 && isReplaceable(node, disk, row.lineage.replicas)));
+                  only == 0 && isReplaceable(node, disk, row.volume.options().replicas())));
         }
       }
     }

@@ -174,7 +174,9 @@ public final class ClusterMetadataInvariantChecker {
     tables.nodes.values().forEach(node -> all.add(node.toString()));
     tables.volumes.values().forEach(row -> all.add(row.active.toString()));
     for (var extent : tables.extents.all()) {
-      all.add(List.of(extent.pid, extent.refCount, extent.requiredProvisioning()));
+      all.add(
+          List.of(
+              extent.pid, extent.refCount, extent.requiredProvisioning(), extent.targetReplicas()));
       Arrays.stream(extent.children).forEach(child -> all.add(child.pid));
     }
     return all;

@@ -24,7 +24,7 @@ public final class ClusterMetadataRowMapper {
     var volume = row.volume;
     var geometry = tables.geometry;
     long debtBytes = 0;
-    int fewest = row.lineage.replicas;
+    int fewest = volume.options().replicas();
     for (var extent : row.slots) {
       if (extent.debt && volume.requiredProvisioning() != ExtentProvisioningType.THIN) {
         debtBytes +=
@@ -91,7 +91,7 @@ public final class ClusterMetadataRowMapper {
         ids(tables.current(row)),
         row.version,
         row.writer == null ? null : row.writer.uuid(),
-        row.lineage.replicas,
+        row.targetReplicas(),
         row.provisionIndex);
   }
 

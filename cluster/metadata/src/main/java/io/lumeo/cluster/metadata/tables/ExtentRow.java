@@ -2,6 +2,7 @@ package io.lumeo.cluster.metadata.tables;
 
 import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.ExtentProvisioningType;
+import io.lumeo.cluster.metadata.VolumeMetadata;
 import io.lumeo.cluster.metadata.stripes.StripeTableEntry;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -44,6 +45,8 @@ public final class ExtentRow {
   public int refCount;
   private int thickRefCount;
   private int pinnedRefCount;
+  private int twoReplicaRefCount;
+  private int threeReplicaRefCount;
 
   public ExtentRow(
       long pid, long origin, VolumeLineage lineage, ExtentProvisioningType provisioning) {
@@ -80,11 +83,25 @@ public final class ExtentRow {
     return debt ? ExtentProvisioningType.THIN : requiredProvisioning();
   }
 
-  /// Adds a reference, or removes one if `sign` is negative.
-  public void adjustRefCount(ExtentProvisioningType required, int sign) {
+  /// Returns the highest replica count that a referencing volume requires.
+  public int targetReplicas() {
+    if (refCount == 0) {
+      return lineage.initialReplicas;
+    }
+    if (threeReplicaRefCount > 0) {
+      return 3;
+    }
+    return twoReplicaRefCount > 0 ? 2 : 1;
+  }
+
+  /// Adds a volume's reference, or removes it if `sign` is negative.
+  public void adjustRefCount(VolumeMetadata volume, int sign) {
+    var required = volume.requiredProvisioning();
     refCount += sign;
     thickRefCount += required == ExtentProvisioningType.THICK ? sign : 0;
     pinnedRefCount += required == ExtentProvisioningType.PINNED ? sign : 0;
+    twoReplicaRefCount += volume.options().replicas() == 2 ? sign : 0;
+    threeReplicaRefCount += volume.options().replicas() == 3 ? sign : 0;
   }
 
   /// Returns the index of a datanode's replica in [#replicas], or -1.

@@ -10,16 +10,18 @@ public final class VolumeLineage {
   /// The first pid of the original volume.
   public final long id;
 
-  public final int replicas;
+  /// The replica count of the original volume at its creation. See [ExtentRow#targetReplicas].
+  public final int initialReplicas;
+
   public final @Nullable String preferLocal;
   public final TreeMap<String, ClusterVolumeRow> members = new TreeMap<>();
 
   /// Not null if its extents are fragments.
   public @Nullable StripeTableEntry stripe;
 
-  public VolumeLineage(long id, int replicas, @Nullable String preferLocal) {
+  public VolumeLineage(long id, int initialReplicas, @Nullable String preferLocal) {
     this.id = id;
-    this.replicas = replicas;
+    this.initialReplicas = initialReplicas;
     this.preferLocal = preferLocal;
   }
 

@@ -92,6 +92,14 @@ public sealed interface ClusterFileChange {
 
   record SetRule(DirectoryStorageRule rule) implements ClusterFileChange {}
 
+  /// Like [SetRule], for a change of the replica counts. Requires protocol 1.2, so an older leader
+  /// rejects it instead of ignoring the minimum.
+  ///
+  /// @param existingFiles whether the rule's replica count also applies to the data of its existing
+  ///   files
+  record SetRuleReplicas(DirectoryStorageRule rule, boolean existingFiles)
+      implements ClusterFileChange {}
+
   record RemoveRule(String prefix) implements ClusterFileChange {}
 
   /// Makes a top-level directory keep versions forever, unless its rule already sets a retention

@@ -8,7 +8,7 @@ import java.util.List;
 ///
 /// @param keepVersions how long a version is kept after it is replaced
 /// @param keepTrash how long a deleted file can be restored, if longer than `keepVersions`
-/// @param redundancy applies to new writes only
+/// @param redundancy applies to new writes; see also [ClusterFileChange.SetRuleReplicas]
 public record DirectoryStorageRule(
     String prefix, Duration keepVersions, Duration keepTrash, RedundancyPolicy redundancy) {
   /// The maximum retention period.

@@ -13,6 +13,7 @@ public record DirectoryStorageRuleUpdate(
     @Nullable Duration keepVersions,
     @Nullable Duration keepTrash,
     @Nullable Integer replicas,
+    @Nullable Integer minReplicas,
     @Nullable String erasureCoding,
     @Nullable Duration erasureCodingAfter,
     @Nullable Long erasureCodingMinBytes) {
@@ -21,13 +22,20 @@ public record DirectoryStorageRuleUpdate(
   /// @throws StorageException.InvalidArgument if the erasure coding scheme is missing or malformed
   public DirectoryStorageRule applyTo(String prefix, DirectoryStorageRule old)
       throws StorageException {
+    var counts = old.redundancy().counts().with(replicas, minReplicas);
     return new DirectoryStorageRule(
         prefix,
         requireNonNullElse(keepVersions, old.keepVersions()),
         requireNonNullElse(keepTrash, old.keepTrash()),
         new RedundancyPolicy(
-            requireNonNullElse(replicas, old.redundancy().replicas()),
-            applyTo(old.redundancy().erasureCoding())));
+            counts.replicas(), applyTo(old.redundancy().erasureCoding()), counts.minReplicas()));
+  }
+
+  /// Returns the change that stores the result of [#applyTo(String, DirectoryStorageRule)].
+  public ClusterFileChange toChange(DirectoryStorageRule rule) {
+    return replicas == null && minReplicas == null
+        ? new ClusterFileChange.SetRule(rule)
+        : new ClusterFileChange.SetRuleReplicas(rule, replicas != null);
   }
 
   private RedundancyPolicy.@Nullable ErasureCoding applyTo(

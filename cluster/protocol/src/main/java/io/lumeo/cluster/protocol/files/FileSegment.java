@@ -28,6 +28,11 @@ public record FileSegment(
     return Long.parseLong(volume.substring(VOLUME_PREFIX.length()));
   }
 
+  /// Whether a name or uuid denotes the [#volume] of a segment.
+  public static boolean isSegment(String volume) {
+    return volume.startsWith(VOLUME_PREFIX);
+  }
+
   /// Whether a name or uuid denotes an internal volume, which users cannot list, export or change.
   public static boolean isHidden(String volume) {
     return volume.startsWith(HIDDEN_PREFIX);

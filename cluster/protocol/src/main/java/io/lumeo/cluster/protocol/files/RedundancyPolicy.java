@@ -1,5 +1,7 @@
 package io.lumeo.cluster.protocol.files;
 
+import io.lumeo.cluster.protocol.ReplicaCounts;
+import io.lumeo.common.json.OmitIfNull;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -8,8 +10,34 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param replicas 1 to 3
 /// @param erasureCoding the erasure coding that later replaces the replicas, or null
-public record RedundancyPolicy(int replicas, @Nullable ErasureCoding erasureCoding) {
-  public static final RedundancyPolicy DEFAULT = new RedundancyPolicy(3, null);
+/// @param minReplicas the replicas that a write needs; null for the default, which is all that
+///   protocol 1.1 can store
+public record RedundancyPolicy(
+    int replicas,
+    @Nullable ErasureCoding erasureCoding,
+    @OmitIfNull @Nullable Integer minReplicas) {
+  public static final RedundancyPolicy DEFAULT =
+      new RedundancyPolicy(ReplicaCounts.DEFAULT.replicas(), null);
+
+  /// Stores the default minimum as null, so that equivalent policies are equal.
+  public RedundancyPolicy {
+    if (minReplicas != null && minReplicas == ReplicaCounts.of(replicas).minReplicas()) {
+      minReplicas = null;
+    }
+  }
+
+  /// Creates a policy with the default minimum.
+  public RedundancyPolicy(int replicas, @Nullable ErasureCoding erasureCoding) {
+    this(replicas, erasureCoding, null);
+  }
+
+  public ReplicaCounts counts() {
+    return ReplicaCounts.of(replicas).with(null, minReplicas);
+  }
+
+  public RedundancyPolicy withCounts(ReplicaCounts counts) {
+    return new RedundancyPolicy(counts.replicas(), erasureCoding, counts.minReplicas());
+  }
 
   /// Erasure coding into `data` + `parity` fragments.
   ///
@@ -21,6 +49,6 @@ public record RedundancyPolicy(int replicas, @Nullable ErasureCoding erasureCodi
   public RedundancyPolicy forFileSize(long fileBytes) {
     return erasureCoding == null || fileBytes >= erasureCoding.minFileBytes()
         ? this
-        : new RedundancyPolicy(replicas, null);
+        : new RedundancyPolicy(replicas, null, minReplicas);
   }
 }

@@ -1,6 +1,7 @@
 package io.lumeo.cluster.protocol.status;
 
 import io.lumeo.cluster.protocol.SoftwareVersion;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.problem.MessageCatalog;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
@@ -160,6 +161,30 @@ public final class ClusterProblemFactory {
         ProblemCode.EXTENTS_UNRECOVERABLE,
         Map.of("extents", extents, "volumes", volumes),
         RemedyAction.EXPLAIN_SALVAGE.of());
+  }
+
+  /// Reports that writes to a volume wait, with the command that lets them continue.
+  public static Problem belowMinReplicas(String volume, int available, int minimum) {
+    return problem(
+        ProblemCode.BELOW_MIN_REPLICAS,
+        Map.of("volumes", volume, "available", available, "minimum", minimum),
+        setMinReplicas(volume, available));
+  }
+
+  /// Like [#belowMinReplicas(String, int, int)], for the files of a rule.
+  public static Problem belowMinReplicas(DirectoryStorageRule rule, int available, int minimum) {
+    return problem(
+        ProblemCode.BELOW_MIN_REPLICAS,
+        Map.of("volumes", "files in /" + rule.prefix(), "available", available, "minimum", minimum),
+        setMinReplicas(rule, available));
+  }
+
+  public static Remedy setMinReplicas(String volume, int minimum) {
+    return RemedyAction.SET_VOLUME_OPTION.of(volume, "min-replicas=" + minimum);
+  }
+
+  public static Remedy setMinReplicas(DirectoryStorageRule rule, int minimum) {
+    return RemedyAction.SET_DIRECTORY_MIN_REPLICAS.of("/" + rule.prefix(), minimum);
   }
 
   public static Problem placementViolated(long extents) {

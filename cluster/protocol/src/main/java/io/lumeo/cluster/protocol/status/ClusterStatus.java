@@ -65,7 +65,10 @@ public record ClusterStatus(
     return problems.stream()
         .map(problem ->
             problem.arguments().containsKey("volumes")
-                ? problem.withArguments(Map.of("volumes", "some volumes or files"))
+                ? problem
+                    .withArguments(Map.of("volumes", "some volumes or files"))
+                    .withRemedies(
+                        problem.remedies().stream().filter(it -> it.arguments().isEmpty()).toList())
                 : problem)
         .toList();
   }
@@ -110,7 +113,8 @@ public record ClusterStatus(
 
   /// The status of a datanode.
   ///
-  /// @param safeToStop whether every extent has a current replica on another datanode that is up
+  /// @param safeToStop whether every extent has a current replica on another datanode that is up,
+  ///   and no degraded volume that is in use needs this one for its minimum
   /// @param remainingExtents the extents that a decommission has yet to move
   public record DatanodeInfo(
       DatanodeStatus status,

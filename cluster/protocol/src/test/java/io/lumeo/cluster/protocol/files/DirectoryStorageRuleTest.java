@@ -28,9 +28,10 @@ class DirectoryStorageRuleTest {
   @Test
   void editChangesOnlySpecifiedFields() throws Exception {
     var coded =
-        new DirectoryStorageRuleUpdate(null, null, null, "6+3", null, 100L).applyTo("a/", outer);
+        new DirectoryStorageRuleUpdate(null, null, null, null, "6+3", null, 100L)
+            .applyTo("a/", outer);
     var edited =
-        new DirectoryStorageRuleUpdate(null, null, 2, null, null, null).applyTo("a/", coded);
+        new DirectoryStorageRuleUpdate(null, null, 2, null, null, null, null).applyTo("a/", coded);
     assertThat(edited.keepVersions()).hasDays(7);
     assertThat(edited.redundancy())
         .isEqualTo(

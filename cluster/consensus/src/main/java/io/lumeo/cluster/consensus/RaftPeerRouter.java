@@ -1,0 +1,80 @@
+package io.lumeo.cluster.consensus;
+
+import io.lumeo.cluster.protocol.ReplicatedLog.RaftMember;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.RaftServerRpcWithProxy;
+import org.apache.ratis.util.PeerProxyMap;
+
+/// Connects Ratis to the members' latest addresses. Thread-safe.
+///
+/// Ratis keeps the first address that it sees for a name, even one from an old log entry or of a
+/// removed member. It has no API to replace it, so this class removes the entry by reflection.
+final class RaftPeerRouter {
+  private final RaftServer.Division division;
+  private final MovedMembersFile file;
+  private final PeerProxyMap<?> proxies;
+  private final Map<String, String> routes = new HashMap<>();
+  private volatile List<RaftMember> moved;
+
+  /// Must be created before the server starts.
+  RaftPeerRouter(RaftServer.Division division, Path directory, String cluster) throws IOException {
+    this.division = division;
+    file = new MovedMembersFile(directory);
+    proxies = ((RaftServerRpcWithProxy<?, ?>) division.getRaftServer().getServerRpc()).getProxies();
+    moved = file.read();
+    connect(MovedMembersFile.apply(moved, RaftMembership.readLatest(directory, cluster)));
+  }
+
+  /// Converts peers to members at their latest addresses.
+  List<RaftMember> members(Collection<RaftPeer> peers) {
+    return MovedMembersFile.apply(moved, RaftMembership.fromPeers(peers));
+  }
+
+  /// Follows changes to the file and to the configuration. Blocks.
+  synchronized void refresh() throws IOException {
+    var configuration = division.getRaftConf();
+    moved = file.retain(node -> configuration.getPeer(RaftPeerId.valueOf(node)) != null);
+    connect(members(configuration.getCurrentPeers()));
+  }
+
+  /// Sends all further requests for these members to their addresses. Blocks.
+  synchronized void connect(List<RaftMember> members) throws IOException {
+    for (var peer : RaftMembership.toPeers(members)) {
+      var previous = routes.put(peer.getId().toString(), peer.getAddress());
+      if (previous == null) {
+        proxies.resetProxy(peer.getId());
+        replace(peer);
+      } else if (!previous.equals(peer.getAddress())) {
+        try (var _ = proxies.getProxy(peer.getId())) {
+          replace(peer);
+        }
+      }
+    }
+  }
+
+  private void replace(RaftPeer peer) {
+    var lock = field("resetLock");
+    synchronized (lock) {
+      ((Map<?, ?>) field("peers")).remove(peer.getId());
+      proxies.addRaftPeers(List.of(peer));
+    }
+  }
+
+  private Object field(String name) {
+    try {
+      var field = PeerProxyMap.class.getDeclaredField(name);
+      field.setAccessible(true);
+      return field.get(proxies);
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError("this version of Ratis has no field PeerProxyMap." + name, e);
+    }
+  }
+}
