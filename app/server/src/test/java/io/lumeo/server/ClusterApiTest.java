@@ -124,6 +124,11 @@ class ClusterApiTest {
         SYSTEM + "/volumes",
         body.replace("replicas", "copies"));
     api.refused(400, "unknown option", "POST", "/systems/served/volumes", body);
+
+    assertThat(
+            api.ask("PATCH", SYSTEM + "/volumes/db", "{\"options\": {\"min-replicas\": 2}}")
+                .toString())
+        .contains("replicas=2,min-replicas=2");
   }
 
   @Test

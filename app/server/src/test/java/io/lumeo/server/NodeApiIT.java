@@ -118,7 +118,7 @@ class NodeApiIT {
     assertThat(admin(follower, "PUT", rule + "&replicas=2"))
         .isEqualTo(
             """
-            200 {"prefix":"logs/","keep_versions":"forever","keep_trash":"1d","replicas":2,"erasure_coding":"6+3","erasure_coding_after":"90m","erasure_coding_min_bytes":0}
+            200 {"prefix":"logs/","keep_versions":"forever","keep_trash":"1d","replicas":2,"min_replicas":1,"erasure_coding":"6+3","erasure_coding_after":"90m","erasure_coding_min_bytes":0}
             """);
     for (var error :
         List.of("keep_trash=soon", "replicas=4", "erasure_coding=6", "erasure_coding=0+0")) {

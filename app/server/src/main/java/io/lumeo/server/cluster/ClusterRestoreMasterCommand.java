@@ -3,7 +3,7 @@ package io.lumeo.server.cluster;
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.backup.ClusterBackupLocation;
-import io.lumeo.cluster.node.MasterBackupInstaller;
+import io.lumeo.cluster.node.MasterRestorer;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.service.local.ProcessEnvironment;
@@ -49,7 +49,7 @@ public final class ClusterRestoreMasterCommand implements Callable<Integer> {
     var node = NodeConfiguration.read(file, PeerIdentity.Role.MASTER);
     try (var place = ClusterBackupLocation.of(backup, environment.environment())) {
       var saved = place.readMetadata();
-      MasterBackupInstaller.run(saved, node);
+      MasterRestorer.install(saved, node);
       console.print(
           ("restored %s to the state of the backup taken at %s; start it when all masters"
                   + " are restored\n")

@@ -22,10 +22,28 @@ import java.util.Optional;
 ///
 /// A backup is used only once: a master that later loses its log must not bootstrap again. The
 /// state file is therefore renamed when the log is created, and deleted when the restore completes.
-record MasterRestorer(NodeConfiguration configuration, NodeCredentials credentials) {
+public record MasterRestorer(NodeConfiguration configuration, NodeCredentials credentials) {
   private static final System.Logger LOG = System.getLogger(MasterRestorer.class.getName());
   private static final String IN_PROGRESS_FILE = MasterBackupContents.STATE + ".begun";
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+
+  /// Unpacks a backup into a stopped master's data directory, replacing only a previously unpacked
+  /// one. It is restored at the next start.
+  ///
+  /// @throws StorageException.Busy if the master is running
+  /// @throws StorageException.InvalidArgument if it has existing state
+  public static void install(MasterBackupContents saved, NodeConfiguration master)
+      throws IOException {
+    try (var _ = DirectoryLock.acquire(master.dataDirectory())) {
+      if (hasLog(master)) {
+        throw new StorageException.InvalidArgument(
+            ("master %s has existing state; to restore the backup, first move directory %s"
+                    + " away on every master")
+                .formatted(master.id(), master.raftDirectory()));
+      }
+      saved.writeInto(master.dataDirectory());
+    }
+  }
 
   /// To be called before the log is opened.
   ///
@@ -100,7 +118,7 @@ record MasterRestorer(NodeConfiguration configuration, NodeCredentials credentia
     consensus.bootstrap(raft, backup.masters());
   }
 
-  static boolean hasLog(NodeConfiguration master) throws IOException {
+  private static boolean hasLog(NodeConfiguration master) throws IOException {
     var raft = master.raftDirectory();
     return Files.exists(raft) && entries(raft).stream().anyMatch(Files::isDirectory);
   }

@@ -66,7 +66,8 @@ public final class MembershipManager {
         if (member.node().equals(added.node()) || member.address().equals(added.address())) {
           return ClusterException.failure(
               Code.ALREADY_EXISTS,
-              ("master %s already exists at %s; choose another name and address, remove the existing master first, or change its address with %s")
+              ("master %s already exists at %s; choose another name and address, remove"
+                      + " the existing master first, or change its address with %s")
                   .formatted(
                       member.node(), member.address(), RemedyAction.MOVE_MASTERS.of().command()));
         }
