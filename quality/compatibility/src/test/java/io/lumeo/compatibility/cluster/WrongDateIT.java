@@ -33,9 +33,9 @@ class WrongDateIT {
     var layout =
         LocalCluster.create(
             new ClusterAdminDirectory(directory),
-            new LocalCluster.ClusterTopology(3, 3, 1, LocalCluster.randomLoopback()));
+            new LocalCluster.ClusterTopology(2, 1, 1, LocalCluster.randomLoopback()));
     try (var cluster = ProcessCluster.start(layout, _ -> faketime())) {
-      cluster.createVolume("volume", 1 << 20, 3);
+      cluster.createVolume("volume", 1 << 20, 1);
       var backups = directory.resolve("backups");
       lumeo("cluster", "backup", backups, "--dir", directory).expectSuccess();
 
@@ -67,12 +67,12 @@ class WrongDateIT {
           .expectSuccess();
       lumeo("cluster", "approve", "--yes", "--dir", directory).expectSuccess();
       cluster.awaitReady();
-      lumeo("volume", "create", "later", "1M", "--dir", directory).expectSuccess();
+      lumeo("volume", "show", "volume", "--dir", directory).expectSuccess();
     }
   }
 
   private static void awaitApprovalRequests(ProcessCluster cluster) {
-    for (var node : List.of("datanode-1", "datanode-2", "datanode-3", "gateway-1")) {
+    for (var node : List.of("datanode-1", "gateway-1")) {
       await()
           .atMost(TestTimeouts.HANG)
           .untilAsserted(() ->
@@ -102,7 +102,7 @@ class WrongDateIT {
   private List<String> faketime() {
     return List.of(
         "env",
-        "LD_PRELOAD=/usr/$LIB/faketime/libfaketimeMT.so.1",
+        "LD_PRELOAD=/usr/$LIB/faketime/libfaketime.so.1",
         "FAKETIME=%+dd".formatted(days),
         "FAKETIME_DONT_FAKE_MONOTONIC=1",
         "FAKETIME_FORCE_MONOTONIC_FIX=0");

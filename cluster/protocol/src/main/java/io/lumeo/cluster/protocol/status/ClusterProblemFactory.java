@@ -67,6 +67,8 @@ public final class ClusterProblemFactory {
         RemedyAction.ISSUE_CREDENTIALS.of());
   }
 
+  /// Reports that the clock of the leader is not trusted.
+  ///
   /// @param mayBeDowntime whether the jump is small enough to be accepted automatically
   public static Problem clockJumped(String master, ClusterTime time, boolean mayBeDowntime) {
     return problem(
