@@ -42,10 +42,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.SortedSet;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -178,7 +175,7 @@ record StorageChangeEndpoints(StorageSystemRegistry systems) implements Endpoint
                   true,
                   tags,
                   wanted.quotaBytes(),
-                  wanted.optionsAsText()));
+                  VolumeCreateRequest.asText(wanted.options())));
     }
     if (wanted.externalOrigin() != null && !call.caller().role().includes(UserRole.ADMINISTRATOR)) {
       // The volume could expose any file that the server can read, including the owner's token.
@@ -199,7 +196,7 @@ record StorageChangeEndpoints(StorageSystemRegistry systems) implements Endpoint
                 wanted.keyFile(),
                 wanted.quotaBytes(),
                 wanted.externalOrigin(),
-                wanted.optionsAsText()));
+                VolumeCreateRequest.asText(wanted.options())));
   }
 
   private static Pool onlyPool(Inventory inventory) throws StorageSystemException {
@@ -277,10 +274,7 @@ record StorageChangeEndpoints(StorageSystemRegistry systems) implements Endpoint
     var tags =
         wanted.tags() == null ? null : new TagEdit(tags(wanted.tags()), List.of(), List.of());
     return volumes.set(
-        ref(call),
-        tags,
-        wanted.quotaBytes(),
-        new TreeMap<>(Objects.requireNonNullElse(wanted.options(), Map.of())));
+        ref(call), tags, wanted.quotaBytes(), VolumeCreateRequest.asText(wanted.options()));
   }
 
   private ChangeSetResult delete(ServiceContext context, RequestContext call)

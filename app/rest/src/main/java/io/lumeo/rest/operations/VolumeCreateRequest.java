@@ -38,7 +38,7 @@ public record VolumeCreateRequest(
   }
 
   /// A value may be a string, a number or a boolean.
-  SortedMap<String, String> optionsAsText() {
+  static SortedMap<String, String> asText(@Nullable Map<String, Object> options) {
     var texts = new TreeMap<String, String>();
     if (options != null) {
       options.forEach((option, value) -> texts.put(option, value.toString()));

@@ -21,7 +21,7 @@ public record VolumeUpdateRequest(
     @Nullable Boolean shrink,
     @Nullable List<String> tags,
     @Nullable Long quotaBytes,
-    @Nullable Map<String, String> options) {
+    @Nullable Map<String, Object> options) {
   public VolumeUpdateRequest {
     if (Stream.of(
                 name == null,
