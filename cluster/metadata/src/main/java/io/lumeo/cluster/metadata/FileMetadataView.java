@@ -245,6 +245,20 @@ public final class FileMetadataView {
     return new TreeSet<>(files.pendingUploads.keySet());
   }
 
+  /// Whether a change creates a version in a bucket whose default retention is in compliance mode.
+  public boolean startsComplianceRetention(ClusterFileChange change) {
+    Optional<String> path =
+        switch (change) {
+          case ClusterFileChange.Put put -> Optional.of(put.path());
+          case ClusterFileChange.Copy copy -> Optional.of(copy.path());
+          case ClusterFileChange.CompleteUpload complete ->
+              Optional.ofNullable(files.uploads.get(complete.upload()))
+                  .map(row -> row.upload.path());
+          default -> Optional.empty();
+        };
+    return path.filter(files::hasDefaultCompliance).isPresent();
+  }
+
   /// Returns uploads that are idle, or that a lifecycle rule has expired.
   public List<Long> idleUploads(Instant now) {
     return files.uploads.values().stream()

@@ -61,6 +61,13 @@ class WrongDateTest {
       assertThat(files.version(trashed.id())).isPresent();
       assertThat(files.upload(upload.id())).isPresent();
       assertThatThrownBy(() -> files.purge(locked.id())).hasMessageContaining("Object Lock");
+      admin.call(
+          new ClusterFileRequest.ApplyChange(
+              0,
+              new ClusterFileChange.ConfigureObjectLock(
+                  "bucket", new ObjectLockConfig(ObjectRetention.Mode.COMPLIANCE, 1, 0))));
+      assertThatThrownBy(() -> files.put("bucket/new", InputStream.nullInputStream()))
+          .hasMessageContaining("clock has jumped");
 
       admin.call(
           new ClusterAdminRequest.AcceptClock(

@@ -15,6 +15,7 @@ import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.problem.RemedyAction;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -95,6 +96,14 @@ public final class FileRequestHandler {
 
   private CompletableFuture<ClusterFileRequest.ChangeReply> change(
       long id, ClusterFileChange change) {
+    if (term.clock().isFarAhead() && term.state().files().startsComplianceRetention(change)) {
+      return ClusterException.failure(
+          ClusterException.Code.REFUSED,
+          "cannot apply the bucket's default retention, which is irreversible: the leader's clock has jumped ahead",
+          RemedyAction.ACCEPT_CLOCK
+              .of()
+              .withInstruction("correct it, or confirm it with '{command}'"));
+    }
     var at = term.clock().timeOf(change);
     return term.propose(new ClusterMetadataCommand.ChangeFiles(id, change, at))
         .thenApply(applied -> {

@@ -72,6 +72,12 @@ public final class ClusterClock {
     return read().time();
   }
 
+  /// Whether the wall clock is further ahead than an ordinary shutdown explains.
+  public boolean isFarAhead() {
+    var time = now();
+    return !time.isSetBack() && !mayBeDowntime(time);
+  }
+
   /// Returns the time at which to apply a change, such that nothing is deleted early whichever
   /// estimate is right.
   public Instant timeOf(ClusterFileChange change) {

@@ -214,7 +214,7 @@ public final class FileChangeHandler {
     }
     if (row == null) {
       requireMemory();
-    } else if (keep.isZero() && !files.history.containsKey(path) && !locks.isLocked(row)) {
+    } else if (keep.isZero() && !files.history.containsKey(path) && !locks.isEnabled(path)) {
       files.remove(row);
       return 0;
     }
@@ -228,7 +228,8 @@ public final class FileChangeHandler {
     if (replaced != null) {
       replaced.replacedMillis = row.modifiedMillis;
       replaced.deleted = row.deleteMarker;
-      if (keepReplaced.isZero() && !replaced.deleteMarker && !locks.isLocked(replaced)) {
+      // Under Object Lock, removal is left to expiry, which does not trust a clock that has jumped.
+      if (keepReplaced.isZero() && !replaced.deleteMarker && !locks.isEnabled(replaced.path)) {
         files.remove(replaced);
       }
     }

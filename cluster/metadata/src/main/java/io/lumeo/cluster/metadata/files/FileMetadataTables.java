@@ -4,6 +4,8 @@ import static java.util.Objects.requireNonNull;
 
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
+import io.lumeo.cluster.protocol.files.ObjectLockConfig;
+import io.lumeo.cluster.protocol.files.ObjectRetention;
 import io.lumeo.cluster.protocol.files.S3PropertyKeys;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -275,5 +277,13 @@ public final class FileMetadataTables {
     liveBytes -= span.lengthBytes;
     memoryBytes -= span.memoryBytes();
     index(segment);
+  }
+
+  /// Whether new versions of a path get a retention that nobody can shorten.
+  public boolean hasDefaultCompliance(String path) {
+    var config = properties.get(ObjectLockPolicy.configKey(path));
+    return config != null
+        && S3PropertyKeys.decode(config, ObjectLockConfig.class).mode()
+            == ObjectRetention.Mode.COMPLIANCE;
   }
 }

@@ -95,7 +95,7 @@ final class ObjectLockPolicy {
     return S3ObjectMetadata.retention(metadata).filter(it -> it.isActive(now));
   }
 
-  private static String configKey(String path) {
+  static String configKey(String path) {
     return S3PropertyKeys.OBJECT_LOCK + ClusterFilePaths.bucket(path);
   }
 
