@@ -146,7 +146,7 @@ class RollingUpgradeTest {
     cluster.write("alone", 0, 1);
 
     assertThat(cluster.refused(ExitCode.REFUSED, "cluster upgrade --all --dry-run"))
-        .contains("has the only current replica");
+        .contains("too few current replicas");
     cluster.lumeo("volume delete alone --now --yes");
     await()
         .until(() ->

@@ -4,6 +4,7 @@ import static io.lumeo.simulation.ClusterScenario.seconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.gateway.AttachedVolume;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.ExtentGeometry;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -51,6 +53,7 @@ class OverloadTest {
         .as("two copies leave the machine")
         .isGreaterThan(0.9 * 12.5 / 2);
     assertThat(database.stop()).isLessThan(seconds(1));
+    assertThat(stream.stop()).as("the time to send the queue").isLessThan(seconds(6.5));
     assertThat(evicted).isEmpty();
   }
 
@@ -105,6 +108,22 @@ class OverloadTest {
 
     assertThat(database.measure(60)).isBetween(0.5, 10.0);
     assertThat(evicted).isEmpty();
+  }
+
+  @SeededTest(seeds = 2, nightly = 20)
+  void otherClientsDoNotExcuseASlowPath(Random random) throws IOException {
+    start(random);
+    cluster.intercept((from, to, request, service) -> {
+      var arrived = new CompletableFuture<Ack>();
+      double delay = from.id().equals("gateway-1") && to.equals("datanode-3") ? 0.3 : 0.005;
+      cluster.loop(to).schedule(seconds(delay), () -> arrived.complete(Ack.OK));
+      return arrived.thenCompose(_ -> service.handle(from, request));
+    });
+    var _ = writes(volume(2, 3), PAGE, 1);
+    var _ = flushedWrites(volume(1, 3));
+    cluster.run(seconds(12));
+
+    assertThat(evicted).containsExactly("datanode-3");
   }
 
   /// A stalled disk is Longhorn issue 12294: health checks pass while I/O hangs for hours.

@@ -28,7 +28,7 @@ record NodeResponse(
 
   /// Datanode-specific fields.
   ///
-  /// @param safeToStop whether every chunk has a current replica on another live datanode
+  /// @param safeToStop whether every chunk has enough current replicas on other live datanodes
   record DatanodeDetails(
       NodeMode mode,
       boolean safeToStop,

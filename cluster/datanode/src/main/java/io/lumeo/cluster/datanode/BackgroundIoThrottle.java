@@ -55,7 +55,7 @@ final class BackgroundIoThrottle {
   private <T> CompletableFuture<T> runIn(
       FlowControlWindow window, Object task, FutureCombinators.AsyncSupplier<T> block) {
     var turn = new CompletableFuture<FlowControlWindow.Permit>();
-    window.whenOpen(task, () -> turn.complete(window.acquire(task, blockBytes)));
+    window.whenOpen(task, loop.nanos(), () -> turn.complete(window.acquire(task, blockBytes)));
     return turn.thenCompose(
         permit -> FutureCombinators.begin(block).whenComplete((_, _) -> permit.release()));
   }

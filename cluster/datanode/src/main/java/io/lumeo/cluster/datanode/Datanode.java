@@ -364,9 +364,7 @@ public final class Datanode implements RpcHandler {
         yield withMetrics(() -> readHandler.read(read), read.lengthBytes(), 0);
       }
       case DatanodeRequest.GetDiskActivity(var pid) ->
-          completedFuture(
-              new DatanodeRequest.DiskActivity(
-                  table.requireComplete(pid, 0).disk().activity().operationsPerSecond()));
+          completedFuture(table.requireComplete(pid, 0).disk().activity().recent());
       case DatanodeRequest.Echo(var payload) ->
           completedFuture(new DatanodeRequest.DataReply(payload));
       case GetAllocation allocation -> readHandler.allocation(allocation);

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.datanode;
 
+import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -10,9 +11,13 @@ final class DiskActivityTracker {
   /// Several rounds of the store's writeback, in which operations complete in bursts.
   private static final int WINDOW_BEATS = 4;
 
+  /// A faster read may have come from the cache, and says nothing about the disk.
+  private static final long MIN_DISK_READ_NANOS = 4_000_000;
+
   private final ExtentGeometry geometry;
   private final long windowMillis;
   private final long[] operationsByBeat = new long[WINDOW_BEATS + 1];
+  private final long[] bytesByBeat = new long[WINDOW_BEATS + 1];
 
   /// The volumes that wait for flushes of small writes, each with the heartbeat of the last.
   private final Map<Long, Long> smallFlushes = new HashMap<>();
@@ -27,10 +32,19 @@ final class DiskActivityTracker {
   /// Records a completed read or write, which counts once per block.
   void onCompleted(long lengthBytes) {
     operationsByBeat[index()] += Math.max(1, lengthBytes / geometry.blockBytes());
+    bytesByBeat[index()] += lengthBytes;
   }
 
-  long operationsPerSecond() {
-    return Arrays.stream(operationsByBeat).sum() * 1000 / windowMillis;
+  void onRead(long lengthBytes, long tookNanos) {
+    if (tookNanos >= MIN_DISK_READ_NANOS) {
+      onCompleted(lengthBytes);
+    } else {
+      bytesByBeat[index()] += lengthBytes;
+    }
+  }
+
+  DatanodeRequest.DiskActivity recent() {
+    return new DatanodeRequest.DiskActivity(perSecond(operationsByBeat), perSecond(bytesByBeat));
   }
 
   /// Records that a volume waits for a flush of so many bytes.
@@ -52,9 +66,14 @@ final class DiskActivityTracker {
     smallFlushes.values().removeIf(last -> last < beat);
     beat++;
     operationsByBeat[index()] = 0;
+    bytesByBeat[index()] = 0;
   }
 
   private int index() {
     return (int) (beat % operationsByBeat.length);
+  }
+
+  private long perSecond(long[] byBeat) {
+    return Arrays.stream(byBeat).sum() * 1000 / windowMillis;
   }
 }

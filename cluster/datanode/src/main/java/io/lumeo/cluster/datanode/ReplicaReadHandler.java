@@ -150,6 +150,7 @@ final class ReplicaReadHandler {
 
   private CompletableFuture<DataReply> readBytes(
       LocalReplica replica, long offset, int lengthBytes, @Nullable String unlessSha256) {
+    long began = loop.nanos();
     CompletableFuture<DataReply> read =
         replica.read(store -> {
           var bytes = new byte[lengthBytes];
@@ -159,7 +160,10 @@ final class ReplicaReadHandler {
               : new DataReply(MemorySegment.ofArray(bytes));
         });
     return FutureCombinators.recover(
-        read.whenComplete((_, _) -> replica.disk().activity().onCompleted(lengthBytes)),
+        read.thenApply(reply -> {
+          replica.disk().activity().onRead(lengthBytes, loop.nanos() - began);
+          return reply;
+        }),
         Code.DAMAGED,
         damage -> {
           scrubber.verifyRange(replica, offset, lengthBytes);

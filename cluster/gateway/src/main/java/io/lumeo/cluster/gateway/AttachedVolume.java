@@ -361,7 +361,7 @@ public final class AttachedVolume {
       return 1;
     }
     var slot = table.slot((int) (offset / context.geometry().extentBytes()));
-    return context.messageBlocks(context.datanodes().bulkWindowBytes(slot));
+    return context.messageBlocks(context.datanodes().bulkWindowBytes(lease().volume(), slot));
   }
 
   private CompletableFuture<Ack> submit(PendingWrite change) {

@@ -62,9 +62,9 @@ final class DatanodeTracker {
   }
 
   /// The smallest bulk window of the extent's datanodes; 0 if it has none yet.
-  long bulkWindowBytes(ExtentMapEntry slot) {
+  long bulkWindowBytes(String volume, ExtentMapEntry slot) {
     return slot.current().stream()
-        .mapToLong(replica -> window(replica, true).sizeBytes())
+        .mapToLong(replica -> window(replica, true).sizeBytes(volume))
         .min()
         .orElse(0);
   }

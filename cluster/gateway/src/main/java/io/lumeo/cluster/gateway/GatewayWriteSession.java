@@ -7,13 +7,14 @@ import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.ReplicaLocation;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
@@ -25,7 +26,7 @@ final class GatewayWriteSession {
   /// How often lost messages are sent again without progress before a replica counts as failed.
   private static final int MAX_RESENDS = 2;
 
-  /// A replica may always take this many times as long as another has taken.
+  /// A replica that answers probes may take this many times as long as another has taken.
   private static final int PEER_LATENCY_FACTOR = 8;
 
   /// Receives session events.
@@ -270,7 +271,7 @@ final class GatewayWriteSession {
     if (!stopped && link.failure == null) {
       boolean flush = change.isWriteThrough() && sequence > replayed;
       var request = change.toRequest(slot, sequence, flush);
-      link.channel.send(call(link, request, change.writtenBytes(), sequence, flush));
+      link.channel.send(call(link, request, change, sequence, flush));
     }
   }
 
@@ -279,7 +280,7 @@ final class GatewayWriteSession {
       return;
     }
     var request = new DatanodeRequest.Flush(slot.pid(), slot.generation(), sequence);
-    var call = call(link, request, 0, sequence, true);
+    var call = call(link, request, null, sequence, true);
     if (sequence <= link.applied) {
       link.channel.sendImmediately(call);
     } else {
@@ -290,14 +291,15 @@ final class GatewayWriteSession {
   private ReplicaChannel.Call call(
       ReplicaProgress link,
       ClusterRequest<Ack> request,
-      long bytes,
+      @Nullable PendingWrite change,
       long sequence,
       boolean flushes) {
     int round = link.round;
     long createdNanos = context.loop().nanos();
     return new ReplicaChannel.Call(
         request,
-        bytes,
+        change == null ? 0 : change.writtenBytes(),
+        change == null ? createdNanos : change.submittedNanos,
         () -> {
           recordLatency(link, createdNanos);
           onConfirmed(link, sequence, flushes);
@@ -446,14 +448,17 @@ final class GatewayWriteSession {
   private List<String> timedOutReplicas(List<ReplicaProgress> behind) {
     // If most replicas stall, the cause is probably near the gateway. Load delays probes too.
     int factor = behind.size() > links.size() / 2 ? 3 : context.saturation().isLoaded() ? 2 : 1;
-    var minWait =
+    var minWait = context.timings().replica().multipliedBy(factor);
+    var peerLatency =
         links.stream()
             .filter(link -> !behind.contains(link))
-            .map(link -> link.channel.pathLatency().multipliedBy(PEER_LATENCY_FACTOR))
-            .reduce(
-                context.timings().replica().multipliedBy(factor),
-                BinaryOperator.maxBy(Comparator.naturalOrder()));
-    return nodes(link -> link.lag.hasTimedOut(links.size() - behind.size() < 2, minWait));
+            .map(link -> link.channel.pathLatency())
+            .max(Comparator.naturalOrder())
+            .orElse(Duration.ZERO);
+    var liveWait = Collections.max(List.of(minWait, peerLatency.multipliedBy(PEER_LATENCY_FACTOR)));
+    boolean lastCopy = links.size() - behind.size() < 2;
+    return nodes(
+        link -> link.lag.hasTimedOut(lastCopy, link.lag.isResponsive() ? liveWait : minWait));
   }
 
   private void evictUnlessBusy(ReplicaProgress link) {

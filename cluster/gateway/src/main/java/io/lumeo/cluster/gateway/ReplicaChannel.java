@@ -23,6 +23,7 @@ final class ReplicaChannel {
   record Call(
       ClusterRequest<Ack> request,
       long bytes,
+      long submittedNanos,
       Runnable confirmed,
       Consumer<ClusterException> failed) {}
 
@@ -95,6 +96,7 @@ final class ReplicaChannel {
       window()
           .whenOpen(
               volume,
+              unsent.element().submittedNanos(),
               () -> {
                 awaitsWindow = false;
                 sendNext();
@@ -123,6 +125,9 @@ final class ReplicaChannel {
     if (selectConnection()) {
       var call = unsent.remove();
       var permit = window().acquire(volume, call.bytes());
+      if (!bulk) {
+        context.datanodes().window(replica, true).yieldTo(volume);
+      }
       orderedInFlight++;
       transmit(
           call,

@@ -93,6 +93,7 @@ final class ReplicaLagMonitor {
     }
     var result = new CompletableFuture<Boolean>();
     probe = result;
+    long sentNanos = context.loop().nanos();
     context
         .loop()
         .onComplete(
@@ -103,7 +104,7 @@ final class ReplicaLagMonitor {
                     new DatanodeRequest.GetDiskActivity(pid),
                     context.timings().replica()),
             activity -> {
-              boolean busy = activity.operationsPerSecond() >= BUSY_OPERATIONS_PER_SECOND;
+              boolean busy = explainsDelay(activity, context.loop().nanos() - sentNanos);
               onAnswer(busy ? Condition.BUSY : Condition.IDLE);
               result.complete(busy);
             },
@@ -114,6 +115,16 @@ final class ReplicaLagMonitor {
               result.complete(false);
             });
     return result;
+  }
+
+  /// A probe needs no I/O, so a slow one shows a delay in the network. Only much data explains
+  /// that.
+  private boolean explainsDelay(DatanodeRequest.DiskActivity activity, long roundTripNanos) {
+    long perSecond =
+        ReplicaLatency.isSlow(roundTripNanos, context.timings())
+            ? activity.bytesPerSecond() / context.geometry().blockBytes()
+            : activity.operationsPerSecond();
+    return perSecond >= BUSY_OPERATIONS_PER_SECOND;
   }
 
   private void onAnswer(Condition condition) {

@@ -10,7 +10,11 @@ record ReplicaLatency(long nanos, long slowNanos) {
 
   /// Adds one wait.
   ReplicaLatency plus(long waitNanos, ClusterTimeouts timings) {
-    boolean slow = waitNanos >= timings.replica().toNanos() / 20;
+    boolean slow = isSlow(waitNanos, timings);
     return new ReplicaLatency(nanos + waitNanos, slowNanos + (slow ? waitNanos : 0));
+  }
+
+  static boolean isSlow(long waitNanos, ClusterTimeouts timings) {
+    return waitNanos >= timings.replica().toNanos() / 20;
   }
 }

@@ -54,7 +54,7 @@ final class VolumeReader {
   }
 
   CompletableFuture<MemorySegment> read(long offset, int lengthBytes) {
-    return read(offset, lengthBytes, context.messageBlocks(window.sizeBytes()));
+    return read(offset, lengthBytes, context.messageBlocks(window.sizeBytes(this)));
   }
 
   /// Reads in parts of `maxBlocks`. If all replicas are damaged, retries block by block, because
@@ -188,7 +188,7 @@ final class VolumeReader {
       return;
     }
     if (!window.isOpen(this)) {
-      window.whenOpen(this, () -> attempt(query, attempts, beganNanos, result));
+      window.whenOpen(this, beganNanos, () -> attempt(query, attempts, beganNanos, result));
       return;
     }
     var overlay = writer == null ? UnflushedWriteOverlay.NONE : writer.overlay(query.piece());

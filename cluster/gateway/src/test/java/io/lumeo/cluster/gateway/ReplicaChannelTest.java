@@ -40,7 +40,7 @@ class ReplicaChannelTest {
   @Test
   void aLargeWriteDoesNotOvertakeASmallOne() {
     channel.send(
-        new ReplicaChannel.Call(new DatanodeRequest.Flush(1, 1, 1), 4096, () -> {}, _ -> {}));
+        new ReplicaChannel.Call(new DatanodeRequest.Flush(1, 1, 1), 4096, 0, () -> {}, _ -> {}));
     send(channel, 2);
     assertThat(gateway.network.pending()).hasSize(1);
 
@@ -52,6 +52,6 @@ class ReplicaChannelTest {
   private static void send(ReplicaChannel to, long sequence) {
     to.send(
         new ReplicaChannel.Call(
-            new DatanodeRequest.Flush(1, 1, sequence), 8 << 20, () -> {}, _ -> to.dropUnsent()));
+            new DatanodeRequest.Flush(1, 1, sequence), 8 << 20, 0, () -> {}, _ -> to.dropUnsent()));
   }
 }

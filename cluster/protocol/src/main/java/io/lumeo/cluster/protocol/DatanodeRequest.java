@@ -90,7 +90,8 @@ public sealed interface DatanodeRequest<R extends Record> extends ClusterRequest
   /// The recent work of the disk that holds a replica, for all clients and for repair.
   ///
   /// @param operationsPerSecond completed reads and writes; a large one counts once per block
-  record DiskActivity(long operationsPerSecond) {}
+  /// @param bytesPerSecond their size, and that of large reads from the cache
+  record DiskActivity(long operationsPerSecond, long bytesPerSecond) {}
 
   // From other datanodes
 

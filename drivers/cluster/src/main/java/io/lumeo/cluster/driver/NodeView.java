@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 /// @param leader whether it is the leader
 /// @param mode of a datanode
 /// @param extents the number of replicas on a datanode
-/// @param safeToStop whether every extent of a datanode has a current replica on another live node
+/// @param safeToStop whether every extent of a datanode has enough current replicas on other live
+///   nodes
 /// @param remainingExtents the extents that a decommission still has to move
 /// @param volumes the number of leases that a gateway holds
 /// @param uri a gateway's NBD URI, with `{name}` for the volume name

@@ -247,7 +247,7 @@ public final class RollingUpgrade {
   private static Optional<String> soleReplicaBlocker(NodeView node) {
     return unless(
         !Boolean.FALSE.equals(node.safeToStop()),
-        "%s has the only current replica of some extents",
+        "some extents have too few current replicas without %s",
         node.name());
   }
 

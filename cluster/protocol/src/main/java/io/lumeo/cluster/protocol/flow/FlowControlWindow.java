@@ -3,11 +3,12 @@ package io.lumeo.cluster.protocol.flow;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import java.time.Duration;
-import java.util.ArrayDeque;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
@@ -27,29 +28,53 @@ public final class FlowControlWindow {
   /// A small request costs a disk more than its size suggests, and counts as this part of a block.
   private static final int REQUESTS_PER_BLOCK = 16;
 
+  /// The size while the window yields: 2 MiB, which still keeps a pipeline of messages full.
+  private static final int YIELDING_BLOCKS = 8;
+
+  private record Waiter(long sinceNanos, long number, Runnable send) {
+    static final Comparator<Waiter> OLDEST_FIRST =
+        Comparator.comparingLong(Waiter::sinceNanos).thenComparingLong(Waiter::number);
+  }
+
   private final EventLoop loop;
+  private final long yieldingBytes;
+  private final long targetNanos;
   private final long minRequestBytes;
   private final AdaptiveLimit limit;
   private final Map<Object, Long> bytesByFlow = new HashMap<>();
 
   /// The flow that was served least recently comes first.
-  private final SequencedMap<Object, Queue<Runnable>> waiting = new LinkedHashMap<>();
+  private final SequencedMap<Object, Queue<Waiter>> waiting = new LinkedHashMap<>();
 
   private long inFlightBytes;
   private long releases;
   private long latencyNanos;
+  private long waiters;
   private boolean waking;
+  private @Nullable Object favored;
+  private long favoredNanos;
 
   /// Creates a window that keeps the latency of requests near `target`.
   public FlowControlWindow(EventLoop loop, ExtentGeometry geometry, Duration target) {
     long blockBytes = geometry.blockBytes();
     this.loop = loop;
+    this.yieldingBytes = YIELDING_BLOCKS * blockBytes;
+    this.targetNanos = target.toNanos();
     this.minRequestBytes = Math.ceilDiv(blockBytes, REQUESTS_PER_BLOCK);
     this.limit = new AdaptiveLimit(blockBytes, MAX_BLOCKS * blockBytes, target);
   }
 
-  public long sizeBytes() {
-    return limit.get(loop.nanos());
+  /// The bytes in flight up to which this flow may send.
+  public long sizeBytes(Object flow) {
+    long now = loop.nanos();
+    boolean yields = favored != null && !favored.equals(flow) && now - favoredNanos < targetNanos;
+    return yields ? Math.min(yieldingBytes, limit.get(now)) : limit.get(now);
+  }
+
+  /// Keeps the queues of other flows short for a moment, because this flow needs low latency.
+  public void yieldTo(Object flow) {
+    favored = flow;
+    favoredNanos = loop.nanos();
   }
 
   /// How long the request that ended last has taken.
@@ -64,12 +89,16 @@ public final class FlowControlWindow {
 
   /// Whether the flow may send now.
   public boolean isOpen(Object flow) {
-    return !bytesByFlow.containsKey(flow) || inFlightBytes < sizeBytes();
+    return !bytesByFlow.containsKey(flow) || inFlightBytes < sizeBytes(flow);
   }
 
   /// Runs `send` at the flow's turn, possibly now. It may [#acquire] capacity for one request.
-  public void whenOpen(Object flow, Runnable send) {
-    waiting.computeIfAbsent(flow, _ -> new ArrayDeque<>(1)).add(send);
+  ///
+  /// @param sinceNanos when the request was submitted; the oldest of a flow goes first
+  public void whenOpen(Object flow, long sinceNanos, Runnable send) {
+    waiting
+        .computeIfAbsent(flow, _ -> new PriorityQueue<>(1, Waiter.OLDEST_FIRST))
+        .add(new Waiter(sinceNanos, waiters++, send));
     wake();
   }
 
@@ -88,7 +117,7 @@ public final class FlowControlWindow {
     waking = true;
     for (var flow = nextFlow(); flow != null && isOpen(flow); flow = nextFlow()) {
       var queue = Objects.requireNonNull(waiting.remove(flow));
-      var send = queue.remove();
+      var send = queue.remove().send();
       if (!queue.isEmpty()) {
         waiting.put(flow, queue);
       }
