@@ -171,11 +171,13 @@ class TlsRpcTransportTest {
   }
 
   @Test
-  void anonymousClientsMayOnlyJoinAndNodesCannotImpersonate() {
+  void anonymousClientsMayOnlyAskForCertificatesAndNodesCannotImpersonate() {
     for (ClusterRequest<?> request : RecordSamples.of(ClusterRequest.class)) {
       assertThat(RpcAccessPolicy.maySend(new PeerIdentity(Role.ANONYMOUS, "x"), request))
           .as("%s", request)
-          .isEqualTo(request instanceof JoinRequest.Join);
+          .isEqualTo(
+              request instanceof JoinRequest.Join
+                  || request instanceof JoinRequest.RenewExpiredCertificate);
       assertThat(Arrays.stream(Role.values()))
           .anyMatch(role -> RpcAccessPolicy.mayServe(role, request));
     }
