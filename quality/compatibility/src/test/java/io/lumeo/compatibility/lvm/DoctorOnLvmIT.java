@@ -169,6 +169,8 @@ class DoctorOnLvmIT {
                   || BuiltInAlertRules.of(code).isChecked())
           .filteredOn(code ->
               !EnumSet.range(ProblemCode.MOUNT_FAILED, ProblemCode.VOLUME_UNUSED).contains(code))
+          // Only a pool in sparse files has a disk underneath that can fill up.
+          .filteredOn(code -> code != ProblemCode.POOL_DISK_FULL)
           .filteredOn(code -> find(all, code, subject(code)).isEmpty())
           .as("not found")
           .isEmpty();
