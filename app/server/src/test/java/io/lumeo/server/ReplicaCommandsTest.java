@@ -35,14 +35,14 @@ class ReplicaCommandsTest {
               assertThat(cluster.run("cluster status").output())
                   .contains(volume + "1 --dir", files + "1 --dir"));
       assertThat(cluster.run("doctor").output()).contains(volume + 1, files + 1);
-      cluster.lumeo(volume + 1);
+      assertThat(cluster.lumeo(volume + 1)).contains("warning", "min-replicas=2 again");
       cluster.lumeo(files + 1);
 
       assertThat(write.get()).isEqualTo(7);
       assertThat(upload.get()).isNotEmpty();
       assertThat(cluster.run("doctor").output()).contains(volume + 2, files + 2);
 
-      cluster.lumeo("volume set db -O replicas=1");
+      assertThat(cluster.lumeo("volume set db -O replicas=1")).contains("one disk failure");
       cluster.lumeo("client rule / --replicas 1");
       cluster.awaitHealthy();
       assertThat(cluster.lumeo("volume set db -O replicas=3"))

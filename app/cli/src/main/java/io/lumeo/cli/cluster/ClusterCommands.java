@@ -348,7 +348,8 @@ public final class ClusterCommands {
       name = "approve",
       description = {
         "Approve new certificates for nodes whose certificates have expired.",
-        "Start the nodes first, and check that the listed addresses are theirs. A node that several processes claim to be is skipped."
+        "Start the nodes first, and check that the listed addresses are theirs. A node that several processes claim to be is skipped.",
+        "Masters renew their own. If your certificate has expired too, run 'lumeo cluster credentials' first."
       })
   void approve(
       @Mixin ClusterOptions options,

@@ -286,7 +286,10 @@ final class VolumeCommands {
 
   @Command(
       name = "set",
-      description = "Change the tags, quota or replicas of a volume or snapshot.")
+      description = {
+        "Change the tags, quota or replicas of a volume or snapshot.",
+        "In a cluster, the option replicas is the number of copies, and min-replicas the number that a write needs."
+      })
   int set(
       @Mixin CliChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = StorageCommandRegistry.VOLUME)

@@ -16,7 +16,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     footer = {
       "",
-      "Run this as root on a master if the credentials have expired or are lost. It uses the master's CA key, so the cluster may be running or stopped."
+      "Run this as root on a master if the credentials have expired or are lost. It uses the master's CA key, so the cluster may be running or stopped.",
+      "After a long shutdown, continue with 'lumeo cluster approve' and 'lumeo cluster accept-clock'."
     })
 public final class ClusterCredentialsCommand implements Callable<Integer> {
   private final CliConsole console;

@@ -18,7 +18,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     footer = {
       "",
-      "Run it on every master, running or stopped. It needs no quorum, and can be repeated."
+      "Run it on every master, running or stopped. It needs no quorum, and can be repeated.",
+      "To move a cluster: stop all nodes, replace the addresses in their configurations and in each administrator's file admin/masters, run this, and start the nodes. Certificates stay valid."
     })
 public final class ClusterMoveMastersCommand implements Callable<Integer> {
   private final CliConsole console;

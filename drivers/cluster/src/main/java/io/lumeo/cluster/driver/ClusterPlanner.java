@@ -113,9 +113,14 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
           "surplus replicas are deleted, except those of extents that another volume needs");
     }
     if (counts.isBelowDefault()) {
-      builder.note(
-          "writes may now reach only one disk; set min-replicas=%d again as soon as possible",
-          counts.defaultMinReplicas());
+      builder.warn(
+          "writes may now reach only one disk; set min-replicas=%d again as soon as possible"
+              .formatted(counts.defaultMinReplicas()));
+    } else if (counts.replicas() == 1 && old.replicas() > 1) {
+      builder.warn("with one replica, one disk failure destroys the volume and its snapshots");
+    } else if (counts.minReplicas() == 1 && old.minReplicas() > 1) {
+      builder.warn(
+          "while a datanode is down, writes may now reach only one disk; set min-replicas=2 to make them wait instead");
     }
     return builder;
   }

@@ -75,7 +75,10 @@ public record SelectedCluster(
             .toList();
     if (clusters.isEmpty()) {
       throw new StorageSystemException.NotFound(
-          "no cluster found; specify one with --dir, --config or --credentials");
+          "no cluster found; specify one with --dir, --config or --credentials",
+          RemedyAction.ISSUE_CREDENTIALS
+              .of()
+              .withInstruction("if the credentials are lost, run '{command}' on a master"));
     }
     var first = clusters.getFirst();
     if (clusters.size() > 1 && !first.prefix().isEmpty()) {
