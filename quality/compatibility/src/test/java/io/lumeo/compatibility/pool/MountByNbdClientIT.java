@@ -29,6 +29,7 @@ class MountByNbdClientIT {
         .shell(
             """
             busybox ifconfig lo up
+            mkdir /mnt/vol0
             cat >/run/lumeo <<'SCRIPT'
             #!/bin/sh
             exec %s "$@"
@@ -63,13 +64,13 @@ class MountByNbdClientIT {
 
   @Test
   void filesSurviveAServerRestartAndForeignDeviceIsUntouched() throws IOException {
-    lumeo("volume mount vol0 /mnt --fs ext4");
+    lumeo("volume mount vol0 /mnt/vol0 --fs ext4");
     guest
         .shell(
             """
-            grep '^/dev/nbd0 /mnt ext4' /proc/mounts
+            grep '^/dev/nbd0 /mnt/vol0 ext4' /proc/mounts
             kill -KILL "$(cat /run/up.pid)"
-            (echo 'by nbd' >/mnt/note && sync /mnt/note) &
+            (echo 'by nbd' >/mnt/vol0/note && sync /mnt/vol0/note) &
             writer=$!
             sh /run/up
             wait $writer
@@ -77,22 +78,23 @@ class MountByNbdClientIT {
         .expectSuccess();
     lumeo("volume umount vol0");
     guest
-        .shell("! grep /mnt /proc/mounts | grep nbd; test ! -e /sys/block/nbd0/pid")
+        .shell("! grep /mnt/vol0 /proc/mounts | grep nbd; test ! -e /sys/block/nbd0/pid")
         .expectSuccess();
 
-    lumeo("volume mount vol0 /mnt");
-    assertThat(guest.shell("cat /mnt/note").stdout()).isEqualTo("by nbd\n");
+    lumeo("volume mount vol0 /mnt/vol0");
+    assertThat(guest.shell("cat /mnt/vol0/note").stdout()).isEqualTo("by nbd\n");
 
     // Another user takes over the device without Lumeo's knowledge.
     guest
         .shell(
             """
-            umount /mnt
+            umount /mnt/vol0
             nbd-client -d /dev/nbd0
             nbd-client -unix /run/pool/nbd.sock -N vol0 /dev/nbd0
             """)
         .expectSuccess();
-    lumeo("volume umount vol0");
+    // "Not found", unless the plain umount has not released the attachment yet.
+    assertThat(guest.shell("/run/lumeo volume umount vol0 --dir /run/pool").exit()).isIn(0, 3);
     guest.shell("test -e /sys/block/nbd0/pid && nbd-client -d /dev/nbd0").expectSuccess();
     encryptionWorksAsDocumented();
   }
