@@ -1,6 +1,7 @@
 package io.lumeo.filesystem;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.commands.CommandRunner;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
@@ -24,7 +25,8 @@ public final class ExternalToolRunner {
 
     /// A version banner, or the advice of `mount` to read the kernel log.
     private static final Pattern NOISE =
-        Pattern.compile("\\S+ [\\d.]+\\S* \\(\\d+-\\w+-\\d+\\)|dmesg\\(1\\).*|");
+        Pattern.compile(
+            "\\S+ [\\d.]+\\S* \\(\\d+-\\w+-\\d+\\)|dmesg\\(1\\).*|(meta-data|data|naming|log|realtime)? *=.*|");
 
     /// The error of a failed program in one line: the end of its output, without any usage text.
     public String reason() {

@@ -205,7 +205,8 @@ public record FileSystemTools(ExternalToolRunner tools) {
     if (command.isEmpty()) {
       throw new StorageException.Unsupported(growthObstacle(mount.type()).orElseThrow());
     }
-    runIn(mount, scratch, command);
+    // The kernel rejects a second resize, and an agent may be growing it as well.
+    runIn(List.of("flock", device.toString()), mount, scratch, command);
   }
 
   /// Grows an unmounted ext file system to the size of its device, after a full check.
@@ -237,7 +238,7 @@ public record FileSystemTools(ExternalToolRunner tools) {
   public void trim(Path device, MountEntry mount, Path scratch) throws IOException {
     // The blocks of a deleted file are free only after the next commit.
     tools.runChecked("coreutils", List.of("sync", "-f", mount.target()));
-    runIn(mount, scratch, FileSystemCommands.trim(scratch.toString()));
+    runIn(List.of(), mount, scratch, FileSystemCommands.trim(scratch.toString()));
     tools.runChecked("coreutils", List.of("sync", device.toString()));
   }
 
@@ -277,8 +278,10 @@ public record FileSystemTools(ExternalToolRunner tools) {
     }
   }
 
-  private void runIn(MountEntry mount, Path scratch, List<String> command) throws IOException {
-    var result = tools.run("util-linux", MountSandbox.atTrustedPath(mount, scratch, command));
+  private void runIn(List<String> wrapper, MountEntry mount, Path scratch, List<String> command)
+      throws IOException {
+    var program = Stream.concat(wrapper.stream(), command.stream()).toList();
+    var result = tools.run("util-linux", MountSandbox.atTrustedPath(mount, scratch, program));
     if (result.exitCode() != 0) {
       throw new IOException(
           "%s failed on %s: %s".formatted(command.getFirst(), mount.target(), result.reason()));
