@@ -23,7 +23,7 @@ public final class ExternalToolRunner {
   public record ToolResult(int exitCode, String output) {
     private static final int MAX_REASON_LINES = 4;
 
-    /// A version banner, or the advice of `mount` to read the kernel log.
+    /// A version banner, the advice of `mount` to read the kernel log, or the geometry of an XFS.
     private static final Pattern NOISE =
         Pattern.compile(
             "\\S+ [\\d.]+\\S* \\(\\d+-\\w+-\\d+\\)|dmesg\\(1\\).*|(meta-data|data|naming|log|realtime)? *=.*|");
