@@ -2,7 +2,7 @@ import type { ReactNode } from 'react';
 import { createContext, useContext, useEffect, useMemo, useState } from 'react';
 import { listen } from './api/events.ts';
 import { forget } from './api/live.ts';
-import type { Role, Session } from './api/model.ts';
+import type { Role, Schemas, Session } from './api/model.ts';
 import { Problem, change, get, onSignedOut, signWith } from './api/request.ts';
 import { go, segments, to } from './router.tsx';
 
@@ -44,7 +44,7 @@ const PLACE = 'lumeo-place';
 
 /** Redirects to the identity provider, which returns to /log-in with an authorization code. */
 export async function leaveForProvider(): Promise<void> {
-  const { address } = await change<{ address: string }>('POST', '/session/provider');
+  const { address } = await change<Schemas['OidcLoginRedirect']>('POST', '/session/provider');
   sessionStorage.setItem(PLACE, to(...segments(location.pathname)));
   location.assign(address);
 }
@@ -72,7 +72,7 @@ export function SessionGate({ signIn, children }: Gate) {
             session: state.session,
             may: (role) => RANKS[state.session.role] >= RANKS[role],
             leave: async () => {
-              const { address } = await change<{ address: string | null }>('DELETE', '/session');
+              const { address } = await change<Schemas['LogoutResponse']>('DELETE', '/session');
               forget();
               if (address === null) {
                 setState({ is: 'out', problem: null });

@@ -1,5 +1,6 @@
 import type { FormEvent } from 'react';
 import { useEffect, useState } from 'react';
+import type { Schemas } from './api/model.ts';
 import { get } from './api/request.ts';
 import { useAction } from './components/action.tsx';
 import { TextField } from './components/dialog.tsx';
@@ -51,7 +52,7 @@ export function SignIn({ enter, problem }: SignInProps) {
 function useProvider(): string | null {
   const [name, setName] = useState<string | null>(null);
   useEffect(() => {
-    get<{ name: string | null }>('/session/provider').then(
+    get<Schemas['OidcProviderView']>('/session/provider').then(
       (provider) => setName(provider.name),
       () => setName(null), // password sign-in stays available and reports its own errors
     );

@@ -13,10 +13,10 @@ test('zones hold only datanodes, and are in the order in which people count', ()
 });
 
 test('a disk with the only replica loses data, however much room the others have', () => {
-  expect(outcomeOf({ extents: 2, onlyReplicas: 1, repairable: true })).toBe('lost');
-  expect(outcomeOf({ extents: 2, onlyReplicas: 0, repairable: true })).toBe('repaired');
-  expect(outcomeOf({ extents: 2, onlyReplicas: 0, repairable: false })).toBe('degraded');
-  expect(outcomeOf({ extents: 0, onlyReplicas: 0, repairable: false })).toBe('untouched');
+  expect(outcomeOf({ extents: 2, remainingBytes: 0, onlyReplicas: 1, repairable: true })).toBe('lost');
+  expect(outcomeOf({ extents: 2, remainingBytes: 0, onlyReplicas: 0, repairable: true })).toBe('repaired');
+  expect(outcomeOf({ extents: 2, remainingBytes: 0, onlyReplicas: 0, repairable: false })).toBe('degraded');
+  expect(outcomeOf({ extents: 0, remainingBytes: 0, onlyReplicas: 0, repairable: false })).toBe('untouched');
 });
 
 test('a node is as bad as the worst alert about it or its disks', () => {

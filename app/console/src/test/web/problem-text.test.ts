@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import type { ProblemView } from '../../main/web/api/model.ts';
 import { lineOf, titleOf } from '../../main/web/problem-text.ts';
 import { problemsZh } from '../../main/web/messages/problems-zh.ts';
 
@@ -17,8 +18,9 @@ test('every code is translated with the same arguments', () => {
 });
 
 test('a problem is translated by its code, and an unknown code stays English', () => {
-  const problem = { code: 'datanode-down', arguments: { node: 'd1' }, title: 'any text', detail: '', remedies: [{ text: 'fix it', command: '' }] };
+  const remedy = { kind: 'manual', action: 'diagnose', arguments: {}, text: 'fix it', command: '' } as const;
+  const problem: ProblemView = { code: 'datanode-down', severity: 'warning', subject: 'd1', arguments: { node: 'd1' }, title: 'any text', detail: '', remedies: [remedy] };
   expect(lineOf(problem, 'zh-CN')).toBe('数据节点 d1 已宕机；请启动它，或将其移除');
   expect(lineOf(problem, 'en')).toBe('any text; fix it');
-  expect(titleOf({ ...problem, code: 'newer' }, 'zh-CN')).toBe('any text');
+  expect(titleOf({ ...problem, code: 'newer' as ProblemView['code'] }, 'zh-CN')).toBe('any text');
 });

@@ -74,7 +74,7 @@ export function ForecastChart({ of, height = 200 }: { of: Forecast; height?: num
 
 /** Returns the metric that a forecast is based on. */
 function measureOf(forecast: Forecast): string {
-  return { metadata: 'metadata-used', 'file-system': 'file-system-used' }[forecast.target] ?? 'data-used';
+  return forecast.target === 'metadata' || forecast.target === 'file-system' ? `${forecast.target}-used` : 'data-used';
 }
 
 interface FutureChartProps {

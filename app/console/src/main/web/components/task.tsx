@@ -1,6 +1,6 @@
 import { useEffect } from 'react';
 import { refresh, useResource } from '../api/live.ts';
-import type { Task } from '../api/model.ts';
+import type { Schemas, Task } from '../api/model.ts';
 import type { Method } from '../api/request.ts';
 import { begin, change, get, problemOf } from '../api/request.ts';
 import { titleOf } from '../audit-actions.ts';
@@ -95,7 +95,7 @@ function BegunTask({ id }: { id: string }) {
 
 /** Returns the notes of a canceled migration, which are shown nowhere else. The volume may have moved anyway. */
 function notesOf({ verb, result }: Task): string[] {
-  return verb === 'migration.cancel' ? ((result as { notes: string[] } | null)?.notes ?? []) : [];
+  return verb === 'migration.cancel' ? ((result as Schemas['CancelledMigration'] | null)?.notes ?? []) : [];
 }
 
 /** Shows the progress or outcome of a task. */

@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'react';
 import { useResource } from '../api/live.ts';
-import type { AuditRecord } from '../api/model.ts';
+import type { AuditRecord, Schemas } from '../api/model.ts';
 import { change, get } from '../api/request.ts';
 import { actionName, named } from '../audit-actions.ts';
 import { count, moment } from '../format.ts';
@@ -11,12 +11,7 @@ import { useMessages } from '../messages/index.ts';
 
 const PAGE = 100;
 
-interface Verdict {
-  valid: boolean;
-  entries: number;
-  problem: string | null;
-  withoutOutcome: { sequence: number }[];
-}
+type Verdict = Schemas['AuditVerificationView'];
 
 export function AuditPage() {
   const { t, language } = useMessages();

@@ -1,7 +1,7 @@
 import { useRef, useState } from 'react';
 import { usePreview } from '../api/preview.ts';
 import { refresh, useResource } from '../api/live.ts';
-import type { Configuration, ConfigurationVersion, ConfigError } from '../api/model.ts';
+import type { ConfigError, Configuration, ConfigurationVersion, Schemas } from '../api/model.ts';
 import { Problem, ask, change } from '../api/request.ts';
 import type { Closing } from '../components/dialog.tsx';
 import { Dialog, Opener, TextField } from '../components/dialog.tsx';
@@ -118,7 +118,7 @@ function Version({ version, latest, onClose }: Closing & { version: Configuratio
   const { t } = useMessages();
   const isInForce = version.number === latest;
   const since = isInForce ? '' : `?from=${latest}`;
-  const diff = useResource<{ diff: string }>(`/configuration/versions/${version.number}/diff${since}`);
+  const diff = useResource<Schemas['ConfigurationDiffView']>(`/configuration/versions/${version.number}/diff${since}`);
   return (
     <Dialog
       title={t.settings.versionTitle(version.number)}

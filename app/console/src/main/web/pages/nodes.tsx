@@ -104,7 +104,7 @@ function NodeActions({ node, path }: Of) {
       )}
       {/* A running node would rejoin. */}
       {state === 'down' && (
-        <Opener label={t.cluster.remove} of={name} style="dangerous" needs="administrator" dialog={asking(t.cluster.remove, t.cluster.removeAbout[role], remove, name)} />
+        <Opener label={t.cluster.remove} of={name} style="dangerous" needs="administrator" dialog={asking(t.cluster.remove, t.cluster.removeAbout[role === 'master' || role === 'datanode' ? role : 'gateway'], remove, name)} />
       )}
     </footer>
   );

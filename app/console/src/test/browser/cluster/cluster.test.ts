@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect } from 'vitest';
 import type { Cluster } from '../../../main/web/api/cluster.ts';
-import type { Alert, Role, System } from '../../../main/web/api/model.ts';
+import type { Role, System } from '../../../main/web/api/model.ts';
 import { PASSWORD, api } from '../api.ts';
 import { DESK, NIGHT, PHONE, Visit, test } from '../visit.ts';
 
@@ -79,7 +79,7 @@ test('the page is as bad as its worst alert, also when the masters see nothing w
   const alert = { state: 'firing' as const, status: 'warning' as const, system: name, subject: null, detail: '', remedies: [], silencedBy: null, value: 1, labels: {} };
   const problem = { code: 'unknown', arguments: {}, detail: '', remedies: [] };
   const since = new Date().toISOString();
-  const alerts: Alert[] = [
+  const alerts = [
     { ...alert, since, id: '1', rule: 'PoolDataFull', severity: 'critical', object: 'pool', problem: { ...problem, title: 'The pool is full' } },
     { ...alert, since, id: '2', rule: 'DiskFailed', severity: 'warning', object: 'datanode-1/disk-1', problem: { ...problem, title: 'A disk has failed' } },
   ];

@@ -41,6 +41,7 @@ public final class CliCommandFormatter implements RemedyCommandFormatter {
       case MEASURE_LAYOUTS -> "tune layout";
       case ADD_CHANNEL -> "channel add";
       case SILENCE_ALERTS -> "alerts silence";
+      case LIST_SILENCES -> "alerts silences";
       case LIST_PLANS -> "plan list";
       case LIST_POOLS -> "pool list";
       case CREATE_POOL -> "pool create";

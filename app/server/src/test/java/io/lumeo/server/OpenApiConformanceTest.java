@@ -2,6 +2,7 @@ package io.lumeo.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.common.json.Json;
 import io.lumeo.server.ApiDocument.Operation;
 import io.lumeo.server.ServerFixture.Reply;
 import io.lumeo.testing.FakeDriver;
@@ -17,6 +18,8 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -66,6 +69,42 @@ class OpenApiConformanceTest {
     if (Boolean.getBoolean("rewrite")) {
       Files.write(file, document.publicNames());
     }
+  }
+
+  /// The console's types are generated from this file. `-Drewrite=true` updates it.
+  @Test
+  void thePublishedDocumentIsCurrent() throws Exception {
+    var file = RepositoryPaths.path(Path.of("docs/reference/openapi.json"));
+    var served = server.own("GET", "/api/v1/openapi.json", "");
+    var text =
+        format(
+                ServerFixture.tree(
+                    served.body().replaceFirst("\"version\":\"[^\"]*\"", "\"version\":\"v1\"")),
+                0)
+            + "\n";
+    if (Boolean.getBoolean("rewrite")) {
+      Files.writeString(file, text);
+    }
+    assertThat(file).as("run this test with -Drewrite=true").hasContent(text);
+  }
+
+  /// Sorts the keys, and puts each operation and each schema on its own line.
+  private static String format(@Nullable Object json, int depth) {
+    var indent = depth < 3 ? "\n" + "  ".repeat(depth + 1) : "";
+    return switch (json) {
+      case Map<?, ?> object ->
+          object.entrySet().stream()
+              .map(field ->
+                  indent
+                      + Json.writeString(field.getKey())
+                      + ":"
+                      + format(field.getValue(), depth + 1))
+              .sorted()
+              .collect(Collectors.joining(",", "{", indent.replaceFirst("  ", "") + "}"));
+      case List<?> array ->
+          array.stream().map(item -> format(item, 3)).collect(Collectors.joining(",", "[", "]"));
+      case null, default -> Json.writeString(json);
+    };
   }
 
   @Test

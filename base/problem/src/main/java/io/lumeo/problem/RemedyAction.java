@@ -18,6 +18,7 @@ public enum RemedyAction {
   FORECAST("name", "host"),
   MEASURE_LAYOUTS,
   SILENCE_ALERTS,
+  LIST_SILENCES,
   ADD_CHANNEL,
   LIST_PLANS,
   LIST_POOLS,

@@ -22,4 +22,9 @@ public record AlertDetails(
   public Severity severity() {
     return problem.severity();
   }
+
+  /// Whether it fires as a warning or worse, and is not silenced.
+  public boolean isActive() {
+    return alert.phase() == Alert.Phase.FIRING && severity() != Severity.INFO && silence.isEmpty();
+  }
 }

@@ -48,7 +48,7 @@ public final class AlertEngine {
   private static final Duration RESEND_INTERVAL = Duration.ofMinutes(1);
   private static final WebhookSender PINGER =
       WebhookSender.withTimeout(Duration.ofSeconds(10), SsrfAddressFilter.ANY);
-  private static final Duration SILENCE_RETENTION = Duration.ofDays(90);
+
   private static final String STANDING = "standing";
   private static final String PING = "ping/";
 
@@ -341,19 +341,8 @@ public final class AlertEngine {
   }
 
   /// The silences of the configuration and those that were added, ended ones included.
-  public List<Silence> silences() {
+  List<Silence> silences() {
     return store.withSilences(setup.settings()).silences();
-  }
-
-  /// Adds a silence, in place of one with the same id.
-  public void silence(Silence silence) {
-    store.deleteSilencesBefore(clock.instant().minus(SILENCE_RETENTION));
-    store.add(silence);
-  }
-
-  /// Ends a silence and returns whether it existed.
-  public boolean endSilence(String id) {
-    return store.removeSilence(id);
   }
 
   /// Whether the state file is unwritable, so that alerts are in memory only.

@@ -59,7 +59,9 @@ public final class AlertStore {
   }
 
   /// The store in a state file that is open for writing.
-  static AlertStore open(StateDatabase database) throws StateDatabaseException {
+  ///
+  /// @throws StateDatabaseException if a newer version wrote the state file
+  public static AlertStore open(StateDatabase database) throws StateDatabaseException {
     database.migrate("alerts", SCRIPTS);
     return new AlertStore(database);
   }
@@ -72,6 +74,11 @@ public final class AlertStore {
   /// The firing, unsilenced alerts, most severe first.
   public List<AlertNotification> firing(AlertSettings settings, Instant now) {
     return AlertEvaluator.firing(state(), withSilences(settings), now);
+  }
+
+  /// The firing, pending and recently resolved alerts, firing ones first.
+  public List<AlertDetails> details(AlertSettings settings, Instant now) {
+    return AlertEvaluator.known(state(), withSilences(settings), now);
   }
 
   /// The status of everything, by the alerts that fire.
@@ -214,7 +221,8 @@ public final class AlertStore {
         handle.select("SELECT receiver FROM alert_channel_failing").mapTo(String.class).list());
   }
 
-  void add(Silence silence) {
+  /// Adds a silence, in place of one with the same ID. An agent sees it at its next evaluation.
+  public void add(Silence silence) {
     database.write(handle ->
         handle.execute(
             "INSERT INTO alert_silence VALUES (?, ?, ?, ?, ?, ?)"
@@ -234,18 +242,19 @@ public final class AlertStore {
   }
 
   /// Removes a silence and returns whether it existed.
-  boolean removeSilence(String id) {
+  public boolean removeSilence(String id) {
     return database.write(handle -> handle.execute("DELETE FROM alert_silence WHERE id = ?", id))
         > 0;
   }
 
   /// Deletes the silences that ended before `end`.
-  void deleteSilencesBefore(Instant end) {
+  public void deleteSilencesBefore(Instant end) {
     database.write(
         handle -> handle.execute("DELETE FROM alert_silence WHERE ends < ?", end.toEpochMilli()));
   }
 
-  private List<Silence> silences() {
+  /// The stored silences, expired ones included.
+  public List<Silence> silences() {
     return database.read(handle ->
         handle
             .select("SELECT * FROM alert_silence ORDER BY begins, id")

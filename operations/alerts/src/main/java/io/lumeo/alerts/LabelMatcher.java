@@ -67,7 +67,7 @@ public record LabelMatcher(String label, boolean equal, boolean expression, Stri
   }
 
   /// Takes time linear in the length of the label.
-  boolean matches(Map<String, String> labels) {
+  public boolean matches(Map<String, String> labels) {
     var text = labels.getOrDefault(label, "");
     return (expression ? pattern().matches(text) : value.equals(text)) == equal;
   }

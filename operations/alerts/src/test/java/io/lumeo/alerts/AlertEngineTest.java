@@ -396,14 +396,14 @@ class AlertEngineTest {
             clock.now().plus(Duration.ofHours(1)),
             "ann",
             "new \"disks\"");
-    alerting.silence(silence);
+    AlertStore.view(database).add(silence);
     restart();
     assertThat(alerting.silences()).containsExactly(silence);
     look(List.of(up("db1"), snapshot(0.95)));
     alerting.deliver();
     assertThat(mail.messages).isEmpty();
-    assertThat(alerting.endSilence("s1")).isTrue();
-    assertThat(alerting.endSilence("s1")).isFalse();
+    assertThat(AlertStore.view(database).removeSilence("s1")).isTrue();
+    assertThat(AlertStore.view(database).removeSilence("s1")).isFalse();
     look(List.of(up("db1"), snapshot(0.95)));
     alerting.deliver();
     assertThat(mail.messages).hasSize(1);

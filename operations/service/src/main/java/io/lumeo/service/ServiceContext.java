@@ -36,9 +36,21 @@ public interface ServiceContext {
   /// @throws IOException if the user ID cannot be read
   ChangeAuthor author() throws IOException;
 
+  /// The caller's user or token name.
+  String callerName();
+
   TimeSource time();
 
   RandomGenerator random();
+
+  SystemObserver observer();
+
+  /// Changes the state database and records that in the audit log, unless this is a dry run.
+  ///
+  /// @param verb as the audit log names the change
+  /// @throws IOException if the state database or the audit log cannot be written
+  void changeState(String verb, List<String> targets, String reason, StateChange change)
+      throws IOException;
 
   /// Opens a system for changes, without contacting it.
   ///
@@ -185,5 +197,14 @@ public interface ServiceContext {
     /// @throws StorageSystemException if the state query fails
     /// @throws IOException if the configuration or the state database cannot be read
     T run(Optional<StateDatabase> database) throws StorageSystemException, IOException;
+  }
+
+  /// A change of the state database.
+  @FunctionalInterface
+  interface StateChange {
+    /// Applies the change.
+    ///
+    /// @throws IOException if the database cannot be written
+    void apply(StateDatabase database) throws IOException;
   }
 }

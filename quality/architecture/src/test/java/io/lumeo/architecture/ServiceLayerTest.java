@@ -3,8 +3,10 @@ package io.lumeo.architecture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaAccess;
+import com.tngtech.archunit.core.domain.JavaModifier;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -12,6 +14,17 @@ import org.junit.jupiter.api.Test;
 /// The CLI and the REST resources parse, call a service, and render (docs/design/service-layer.md).
 class ServiceLayerTest {
   private static final String FRONT_ENDS = "io.lumeo.(cli|rest.operations)[.].*";
+
+  private static final List<String> ENTRY_POINTS =
+      List.of(
+          "InventoryService.pools",
+          "VolumeLister.list",
+          "AlertService.list",
+          "SilenceService.list",
+          "SilenceService.add",
+          "SilenceService.end",
+          "ForecastService.forecasts",
+          "DoctorService.examine");
 
   @Test
   void frontEndsNeverBuildAChange() {
@@ -58,6 +71,49 @@ class ServiceLayerTest {
           && !owner.isRecord()
           && !owner.isEnum();
     });
+  }
+
+  @Test
+  void bothFrontEndsUseTheSameEntryPoints() {
+    for (var frontEnd : List.of("io.lumeo.cli[.].*", "io.lumeo.rest[.].*")) {
+      assertThat(
+              callsFrom(frontEnd)
+                  .map(call -> call.getTargetOwner().getSimpleName() + "." + call.getName())
+                  .filter(ENTRY_POINTS::contains)
+                  .distinct())
+          .as(frontEnd)
+          .containsExactlyInAnyOrderElementsOf(ENTRY_POINTS);
+    }
+  }
+
+  @Test
+  void onlyTheEntryPointsReadObservationsAndSilences() {
+    var callers =
+        callsFrom("io.lumeo.(cli|rest|service)[.].*")
+            .filter(classes("SystemObserver|AlertStore|HealthChecker"))
+            .map(call -> call.getOriginOwner().getSimpleName());
+    assertThat(callers)
+        .isNotEmpty()
+        .allMatch(name -> isSharedService(name) || name.equals("ServerServiceContext"));
+  }
+
+  @Test
+  void sharedServicesReturnFieldsInsteadOfSentences() {
+    var methods =
+        ProductionCode.CLASSES.stream()
+            .filter(type -> isSharedService(type.getSimpleName()))
+            .flatMap(type -> type.getMethods().stream())
+            .filter(method ->
+                method.getModifiers().contains(JavaModifier.PUBLIC)
+                    && !method.getName().equals("toString"));
+    assertThat(methods)
+        .isNotEmpty()
+        .noneMatch(method ->
+            method.getReturnType().getName().matches("(java.util.List<)?java.lang.String>?"));
+  }
+
+  private static boolean isSharedService(String simpleName) {
+    return ENTRY_POINTS.stream().anyMatch(method -> method.startsWith(simpleName + "."));
   }
 
   @Test

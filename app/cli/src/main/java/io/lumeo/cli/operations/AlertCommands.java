@@ -1,18 +1,27 @@
 package io.lumeo.cli.operations;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cli.CliConfigurationOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ResultPrinter.Column;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.configuration.ConfigurationHistory;
+import io.lumeo.service.config.ConfigurationService;
+import io.lumeo.service.monitoring.AlertRow;
 import io.lumeo.service.monitoring.AlertService;
-import io.lumeo.service.monitoring.AlertService.AlertRow;
-import io.lumeo.service.monitoring.AlertService.ChannelTestResult;
+import io.lumeo.service.monitoring.ChannelTestService;
+import io.lumeo.service.monitoring.ChannelTestService.ChannelTestResult;
+import io.lumeo.service.monitoring.SilenceService;
+import io.lumeo.service.monitoring.SilenceService.SilenceView;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -30,6 +39,15 @@ record AlertCommands(CliSession session) {
           Column.text("SUMMARY", AlertRow::title),
           Column.text("IMPACT", AlertRow::meaning).ifWide());
 
+  private static final List<Column<SilenceView>> SILENCES =
+      List.of(
+          Column.text("ID", SilenceView::id),
+              Column.text("ACTIVE", line -> line.isActive() ? "yes" : "no"),
+          Column.text("UNTIL", line -> line.until().truncatedTo(ChronoUnit.SECONDS)),
+              Column.text("AUTHOR", SilenceView::author),
+          Column.text("REASON", SilenceView::comment),
+              Column.text("MATCHERS", line -> String.join(" ", line.matchers())));
+
   private static final List<Column<ChannelTestResult>> TESTED =
       List.of(
           Column.text("CHANNEL", ChannelTestResult::channel),
@@ -45,7 +63,7 @@ record AlertCommands(CliSession session) {
       @Parameters(arity = "0..1", paramLabel = "SYSTEM", description = "Show only this system.")
           @Nullable String system)
       throws StorageSystemException, IOException {
-    var lines = new AlertService(session.context(options)).firing(system);
+    var lines = AlertRow.active(new AlertService(session.context(options)).list(system));
     var printer = session.printer(options);
     printer.document(
         lines,
@@ -57,12 +75,7 @@ record AlertCommands(CliSession session) {
 
   // --- silences
 
-  @Command(
-      name = "silence",
-      description = {
-        "Silence matching alerts for a period.",
-        "The silence is written to conf.d/silences.yaml and applied."
-      })
+  @Command(name = "silence", description = "Silence matching alerts for a period.")
   int silence(
       @Mixin ConfigEditOptions options,
       @Option(
@@ -72,22 +85,58 @@ record AlertCommands(CliSession session) {
               description = "Duration, such as 2h or 3d.")
           Duration length,
       @Mixin AlertSilenceOptions which)
-      throws IOException {
-    var silenced =
-        new AlertService(session.context(options)).silence(which.scope(), length, options.reason);
-    var until = "silenced until " + silenced.until();
+      throws StorageSystemException, IOException {
+    var silence =
+        new SilenceService(session.context(options)).add(which.scope(), length, options.reason);
     return session.finish(
-        options, "silence alerts until " + silenced.until(), until, silenced.version());
+        options,
+        "silence alerts until " + silence.until(),
+        "silenced until " + silence.until(),
+        result(options, List.of(silence)));
+  }
+
+  @Command(
+      name = "silences",
+      description = "List silences, including those created in the console.")
+  void silences(@Mixin CliConfigurationOptions options) throws StorageSystemException, IOException {
+    session.printer(options).list(new SilenceService(session.context(options)).list(), SILENCES);
   }
 
   @Command(
       name = "unsilence",
-      description = {"Remove the silences created with the same --on, --object and --rule values."})
-  int unsilence(@Mixin ConfigEditOptions options, @Mixin AlertSilenceOptions which)
-      throws IOException {
-    var ended = new AlertService(session.context(options)).unsilence(which.scope(), options.reason);
-    var what = HumanFormat.count(ended.count(), "silence");
-    return session.finish(options, "end " + what, what + " ended", ended.version());
+      description = "End a silence by its ID, or by its --on, --object and --rule values.")
+  int unsilence(
+      @Mixin ConfigEditOptions options,
+      @Mixin AlertSilenceOptions which,
+      @Parameters(arity = "0..1", paramLabel = "ID", description = "ID of the silence.")
+          @Nullable String id)
+      throws StorageSystemException, IOException {
+    if ((id == null) == which.scope().isEmpty()) {
+      throw new StorageException.InvalidArgument(
+          "specify either the ID of a silence, or at least one of --on, --object and --rule");
+    }
+    var service = new SilenceService(session.context(options));
+    var ended =
+        id == null ? service.end(which.scope(), options.reason) : service.end(id, options.reason);
+    var what = HumanFormat.count(ended.size(), "silence");
+    return session.finish(options, "end " + what, what + " ended", result(options, ended));
+  }
+
+  /// Release 0.1.0 printed the active version of the configuration, so its fields remain.
+  private Map<String, @Nullable Object> result(
+      ConfigEditOptions options, List<SilenceView> silences)
+      throws StorageSystemException, IOException {
+    var first = silences.getFirst();
+    var version =
+        new ConfigurationService(session.context(options))
+            .versions().stream()
+                .findFirst()
+                .orElseGet(() ->
+                    new ConfigurationHistory.Version(
+                        0, first.from(), first.author(), options.reason, ""));
+    var fields = new LinkedHashMap<String, @Nullable Object>(JsonRecordMapper.fields(version));
+    fields.put("silences", silences);
+    return fields;
   }
 
   @Command(name = "test", description = "Send a test notification.")
@@ -99,7 +148,7 @@ record AlertCommands(CliSession session) {
               description = "Channel name (default: all).")
           @Nullable String channel)
       throws IOException {
-    var tested = new AlertService(session.context(options)).test(channel);
+    var tested = new ChannelTestService(session.context(options)).test(channel);
     session.printer(options).list(tested, TESTED);
     if (tested.stream().allMatch(ChannelTestResult::isDelivered)) {
       return ExitCode.OK.code();

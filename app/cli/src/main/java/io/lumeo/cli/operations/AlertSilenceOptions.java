@@ -1,6 +1,6 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.service.monitoring.AlertService;
+import io.lumeo.service.monitoring.SilenceScope;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -21,7 +21,7 @@ final class AlertSilenceOptions {
       description = "Rule name or pattern, such as snapshot-*.")
   private @Nullable String rule;
 
-  AlertService.SilenceScope scope() {
-    return new AlertService.SilenceScope(host, object, rule);
+  SilenceScope scope() {
+    return new SilenceScope(host, object, rule);
   }
 }

@@ -99,7 +99,7 @@ final class ForecastCommand implements Callable<Integer> {
   private void print(ResultPrinter printer, ForecastService forecasts, List<ForecastRow> lines) {
     if (address == null || address.path().isEmpty()) {
       ForecastFormatter.printOverview(printer, lines);
-      forecasts.loadWarnings().forEach(printer::line);
+      forecasts.highLoads().stream().map(ForecastFormatter::highLoad).forEach(printer::line);
       return;
     }
     for (int i = 0; i < lines.size(); i++) {

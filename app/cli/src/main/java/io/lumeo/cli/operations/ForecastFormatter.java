@@ -138,4 +138,15 @@ final class ForecastFormatter {
         ? null
         : "%+d days".formatted(Duration.ofSeconds(line.gainedSeconds()).toDays());
   }
+
+  static String highLoad(LoadForecastRow load) {
+    var likely = load.likely();
+    var when =
+        load.percent() >= 100 || likely == null
+            ? ""
+            : ", and will likely reach the limit on "
+                + likely.atOffset(ZoneOffset.UTC).toLocalDate();
+    return "On %s, %s uses %d %% of the random IOPS that a %s volume can deliver on this machine%s."
+        .formatted(load.host(), load.object(), load.percent(), load.layout(), when);
+  }
 }

@@ -65,7 +65,10 @@ final class PoolCommands {
               description = "Show only this pool, or this system (written as 'SYSTEM:').")
           @Nullable StorageAddress address)
       throws StorageSystemException, IOException {
-    var pools = new InventoryService(session.context(options)).pools(address);
+    var pools =
+        new InventoryService(session.context(options))
+            .pools(address)
+            .map(InventoryService.ListedPool::row);
     if (!pools.hasPool()) {
       session.warnIfNoPool(options);
     }

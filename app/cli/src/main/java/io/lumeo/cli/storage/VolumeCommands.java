@@ -10,7 +10,7 @@ import io.lumeo.cli.TagOptions;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.DomainSettings;
 import io.lumeo.service.SizeChange;
-import io.lumeo.service.inventory.InventoryService;
+import io.lumeo.service.inventory.VolumeExportService;
 import io.lumeo.service.vm.DiskImageService;
 import io.lumeo.service.vm.GuestDiskService;
 import io.lumeo.service.vm.ImageFormat;
@@ -215,7 +215,7 @@ final class VolumeCommands {
     } else if (format != null) {
       throw new StorageException.InvalidArgument("--format needs a FILE to write the image to");
     } else {
-      var export = new InventoryService(session.context(options)).export(address);
+      var export = new VolumeExportService(session.context(options)).export(address);
       printer.document(export, () -> export.lines().forEach(printer::line));
     }
   }

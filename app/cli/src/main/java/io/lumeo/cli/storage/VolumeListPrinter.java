@@ -165,7 +165,7 @@ final class VolumeListPrinter {
       throws StorageSystemException, IOException {
     var listed = new VolumeLister(session.context(options)).list(address, exact, filter);
     now = listed.takenAt();
-    if (!listed.volumes().hasPool()) {
+    if (!listed.systems().hasPool()) {
       session.warnIfNoPool(options);
     }
     return listed;

@@ -642,39 +642,55 @@ class OperationsCommandsTest {
     lumeo.fails(2, "requires --reason", "alerts silence --for 2h --on here");
     assertThat(lumeo.ok("alerts silence --for 2h --on here --reason moving --dry-run"))
         .isEqualTo("would silence alerts until 2026-03-01T14:00:00Z\n");
-    var file = directory.resolve("conf.d/silences.yaml");
-    assertThat(file).doesNotExist();
+    assertThat((List<?>) lumeo.json("alerts silences")).isEmpty();
     assertThat(lumeo.ok("alerts silence --for 2h --on here --object vg/* --reason it's-moving"))
         .isEqualTo("silenced until 2026-03-01T14:00:00Z\n");
     lumeo.ok("alerts silence --for 1d --rule pool-data-full --reason again");
-    assertThat(Files.readString(file))
-        .contains("    - host: 'here'\n      object: 'vg/*'\n")
-        .contains("reason: 'it''s-moving'")
-        .contains("rule: 'pool-data-full'");
-    assertThat(lumeo.ok("config check")).contains("is valid");
-    assertThat((List<?>) lumeo.json("config history")).hasSize(2);
-    lumeo.fails(2, "silences.yaml:", "alerts silence --for 2h --rule no-such-rule --reason x");
-    assertThat(lumeo.ok("config check")).contains("is valid");
+    assertThat(lumeo.ok("alerts silences"))
+        .contains("host=~\"here\" object=~\"vg/.*\"", "it's-moving", "PoolDataFull");
+    assertThat(directory.resolve("conf.d")).doesNotExist();
+    assertThat(lumeo.ok("audit list")).contains("silence.create");
+    lumeo.fails(3, "no agent has run yet", "alerts list");
+    lumeo.fails(2, "is not a known rule", "alerts silence --for 2h --rule no-such-rule --reason x");
+    lumeo.fails(2, "is not a known host", "alerts silence --for 2h --on hera --reason x");
+    lumeo.fails(2, "invalid pattern", "alerts silence --for 2h --object a( --reason x");
   }
 
   @Test
   void silenceIsEndedByItsTarget() throws IOException {
-    lumeo.fails(3, "no silences were added", "alerts unsilence --on here");
+    lumeo.fails(3, "no silence has this scope", "alerts unsilence --on here");
     lumeo.ok("alerts silence --for 2h --on here --reason moving");
     lumeo.ok("alerts silence --for 3h --on here --reason still-moving");
     lumeo.ok("alerts silence --for 2h --on here --rule pool-data-full --reason x");
-    lumeo.fails(
-        3,
-        "existing silences: host: 'here'; host: 'here', rule: 'pool-data-full'",
-        "alerts unsilence --rule pool-data-full");
+    lumeo.fails(3, "lumeo alerts silences", "alerts unsilence --rule pool-data-full");
     assertThat(lumeo.ok("alerts unsilence --on here --dry-run"))
         .isEqualTo("would end 2 silences\n");
     assertThat(lumeo.ok("alerts unsilence --on here")).isEqualTo("2 silences ended\n");
-    var file = directory.resolve("conf.d/silences.yaml");
-    assertThat(file).content().contains("rule: 'pool-data-full'").doesNotContain("moving");
+    assertThat(lumeo.ok("alerts silences")).contains("PoolDataFull").doesNotContain("moving");
     lumeo.ok("alerts unsilence --on here --rule pool-data-full");
+    assertThat((List<?>) lumeo.json("alerts silences")).isEmpty();
+    lumeo.fails(2, "specify either the ID", "alerts unsilence");
+  }
+
+  @Test
+  void silencesOfTheFirstReleaseSurviveAndCanBeEnded() throws IOException {
+    var file = Files.createDirectories(directory.resolve("conf.d")).resolve("silences.yaml");
+    var head = "alerts:\n  silences:\n";
+    var entry = "    - {%s, until: '2027-01-01T00:00:00Z', author: ada, reason: %s}\n";
+    Files.writeString(
+        file,
+        head + entry.formatted("host: here", "moving") + entry.formatted("object: db", "growing"));
+    Files.writeString(
+        file.resolveSibling("yearly.yaml"), head + entry.formatted("object: mail", "planned"));
+    lumeo.ok("alerts unsilence --on here --dry-run");
+    assertThat(lumeo.ok("alerts silences")).contains("moving", "growing", "planned");
+
+    lumeo.ok("alerts unsilence --on here");
+
     assertThat(file).doesNotExist();
-    assertThat(lumeo.ok("config check")).contains("is valid");
+    assertThat(lumeo.ok("alerts silences")).contains("growing", "planned").doesNotContain("moving");
+    lumeo.ok("alerts unsilence --object db");
+    lumeo.fails(3, "is defined in the configuration", "alerts unsilence --object mail");
   }
 
   @Test

@@ -4,7 +4,6 @@ import io.lumeo.alerts.Alert;
 import io.lumeo.alerts.AlertDetails;
 import io.lumeo.alerts.AlertFix;
 import io.lumeo.alerts.DisplayedHealthStatus;
-import io.lumeo.alerts.LabelMatcher;
 import io.lumeo.alerts.Silence;
 import io.lumeo.block.StorageException;
 import io.lumeo.http.ApiResponse;
@@ -15,8 +14,11 @@ import io.lumeo.problem.ProblemView;
 import io.lumeo.problem.Severity;
 import io.lumeo.rest.EndpointGroup;
 import io.lumeo.rest.Paginator;
+import io.lumeo.service.monitoring.AlertService;
+import io.lumeo.service.monitoring.SilenceService;
+import io.lumeo.service.monitoring.SilenceService.SilenceRequest;
+import io.lumeo.service.monitoring.SilenceService.SilenceView;
 import io.lumeo.service.server.MonitoringService;
-import io.lumeo.service.server.MonitoringService.SilenceRequest;
 import io.lumeo.service.server.StorageSystemRegistry;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
@@ -47,7 +49,11 @@ public record AlertEndpoints(MonitoringService monitoring, StorageSystemRegistry
             .queryParam(StorageChangeEndpoints.SEQUENCE, "integer")
             .produces(HttpBodyType.one(RemedyResult.class))
             .storageChange(),
-        ApiRoute.of("GET", SILENCES, "lists the silences", _ -> silences())
+        ApiRoute.of(
+                "GET",
+                SILENCES,
+                "lists the silences",
+                call -> ApiResponse.ok(silences(call).list()))
             .produces(HttpBodyType.many(SilenceView.class)),
         ApiRoute.of("POST", SILENCES, "creates a silence", this::silence)
             .consumes(HttpBodyType.one(SilenceRequest.class))
@@ -109,13 +115,14 @@ public record AlertEndpoints(MonitoringService monitoring, StorageSystemRegistry
     }
   }
 
-  private ApiResponse alerts(RequestContext call) {
+  private ApiResponse alerts(RequestContext call) throws StorageSystemException, IOException {
     return ApiResponse.ok(
         Paginator.filter(
             call,
-            monitoring.alerts().stream()
-                .map(known -> AlertView.of(known, monitoring.commandOptions()))
-                .toList(),
+            new AlertService(HttpUserInteraction.context(systems, call))
+                .list(null).stream()
+                    .map(known -> AlertView.of(known, monitoring.commandOptions()))
+                    .toList(),
             FILTER_FIELDS));
   }
 
@@ -158,7 +165,8 @@ public record AlertEndpoints(MonitoringService monitoring, StorageSystemRegistry
 
   private ApiResponse applyRemedy(RequestContext call)
       throws StorageSystemException, IOException, InterruptedException {
-    var alert = monitoring.alert(call.pathParam("alert"));
+    var alert =
+        new AlertService(HttpUserInteraction.context(systems, call)).find(call.pathParam("alert"));
     var system = alert.system();
     if (!call.caller().canAccess(List.of("systems", system))) {
       throw new StorageException.Denied(
@@ -177,45 +185,17 @@ public record AlertEndpoints(MonitoringService monitoring, StorageSystemRegistry
 
   // --- silences
 
-  /// A period in which matching alerts send no notifications.
-  ///
-  /// @param matchers in Alertmanager syntax: `host="db1"`
-  /// @param isActive whether it applies now
-  /// @param isConfigured whether it is defined in the configuration and must be removed there
-  public record SilenceView(
-      String id,
-      List<String> matchers,
-      Instant from,
-      Instant until,
-      String author,
-      String comment,
-      boolean isActive,
-      boolean isConfigured) {}
-
-  private SilenceView view(Silence silence) {
-    var now = systems.now();
-    return new SilenceView(
-        silence.id(),
-        silence.matchers().stream().map(LabelMatcher::toString).toList(),
-        silence.from(),
-        silence.until(),
-        silence.author(),
-        silence.reason(),
-        !now.isBefore(silence.from()) && now.isBefore(silence.until()),
-        silence.id().startsWith("configuration-"));
+  private SilenceService silences(RequestContext call) throws IOException {
+    return new SilenceService(HttpUserInteraction.context(systems, call));
   }
 
-  private ApiResponse silences() {
-    return ApiResponse.ok(monitoring.silences().stream().map(this::view).toList());
+  private ApiResponse silence(RequestContext call) throws StorageSystemException, IOException {
+    var silence = silences(call).add(call.body(SilenceRequest.class));
+    return ApiResponse.created(SILENCES + "/" + silence.id(), silence);
   }
 
-  private ApiResponse silence(RequestContext call) throws IOException {
-    var silence = monitoring.silence(call.body(SilenceRequest.class), call.caller().name());
-    return ApiResponse.created(SILENCES + "/" + silence.id(), view(silence));
-  }
-
-  private ApiResponse end(RequestContext call) throws IOException {
-    monitoring.endSilence(call.pathParam("silence"));
+  private ApiResponse end(RequestContext call) throws StorageSystemException, IOException {
+    silences(call).end(call.pathParam("silence"), "");
     return ApiResponse.noContent();
   }
 }

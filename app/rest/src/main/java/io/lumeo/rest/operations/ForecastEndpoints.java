@@ -15,6 +15,9 @@ import io.lumeo.problem.RemedyAction;
 import io.lumeo.problem.Severity;
 import io.lumeo.rest.EndpointGroup;
 import io.lumeo.rest.operations.AlertEndpoints.AlertView;
+import io.lumeo.service.monitoring.AlertService;
+import io.lumeo.service.monitoring.ForecastRow;
+import io.lumeo.service.monitoring.ForecastService;
 import io.lumeo.service.server.AgentFacade;
 import io.lumeo.service.server.MonitoringService;
 import io.lumeo.service.server.MonitoringService.TimeSeriesView;
@@ -22,6 +25,8 @@ import io.lumeo.service.server.RegisteredStorageSystem;
 import io.lumeo.service.server.StorageSystemRegistry;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -49,7 +54,7 @@ record ForecastEndpoints(
                 "GET",
                 "/api/v1/overview",
                 "returns current problems and remaining capacity",
-                _ -> overview())
+                this::overview)
             .produces(HttpBodyType.one(Overview.class)),
         ApiRoute.of("GET", "/api/v1/forecasts", "lists the capacity forecasts", this::forecasts)
             .queryParam("system", "string")
@@ -128,16 +133,18 @@ record ForecastEndpoints(
   public record CapacitySummary(
       long sizeBytes, long usedBytes, long reservedBytes, long freeBytes) {}
 
-  private ApiResponse overview() {
+  private ApiResponse overview(RequestContext call) throws StorageSystemException, IOException {
     var now = managed.now();
     var problems = new ArrayList<OverviewProblem>();
     var statuses = systems.statuses();
     var status = statuses.overall();
-    monitoring.alerts().stream()
-        .filter(known -> known.status() != DisplayedHealthStatus.OK && known.silence().isEmpty())
-        .map(known -> AlertView.of(known, monitoring.commandOptions()))
-        .map(OverviewProblem::of)
-        .forEach(problems::add);
+    new AlertService(HttpUserInteraction.context(systems, call))
+        .list(null).stream()
+            .filter(
+                known -> known.status() != DisplayedHealthStatus.OK && known.silence().isEmpty())
+            .map(known -> AlertView.of(known, monitoring.commandOptions()))
+            .map(OverviewProblem::of)
+            .forEach(problems::add);
     var inventories = new ArrayList<Inventory>();
     for (var member : managed.members()) {
       var inventory = member.inventory();
@@ -158,7 +165,8 @@ record ForecastEndpoints(
             .thenComparing(OverviewProblem::title));
 
     return ApiResponse.ok(
-        new Overview(status, problems, capacity(inventories), earliest(inventories), version));
+        new Overview(
+            status, problems, capacity(inventories), earliest(forecasts(call, null)), version));
   }
 
   private static OverviewProblem unreachable(StorageSystemView view, Instant now) {
@@ -197,8 +205,8 @@ record ForecastEndpoints(
     return Math.min(group.data().usedBytes(), inPools);
   }
 
-  private @Nullable ForecastView earliest(List<Inventory> inventories) {
-    return monitoring.forecasts(inventories).stream()
+  private static @Nullable ForecastView earliest(List<ForecastView> forecasts) {
+    return forecasts.stream()
         .filter(view -> view.fullAt() != null && !view.isAverted())
         .min(Comparator.comparing(view -> Objects.requireNonNull(view.fullAt())))
         .orElse(null);
@@ -206,8 +214,18 @@ record ForecastEndpoints(
 
   // --- forecasts
 
-  private ApiResponse forecasts(RequestContext call) throws IOException {
-    return ApiResponse.ok(monitoring.forecasts(managed.inventories(call.query("system"))));
+  private ApiResponse forecasts(RequestContext call) throws StorageSystemException, IOException {
+    return ApiResponse.ok(
+        forecasts(
+            call, call.query("system").map(name -> new StorageAddress(name, "")).orElse(null)));
+  }
+
+  private List<ForecastView> forecasts(RequestContext call, @Nullable StorageAddress system)
+      throws StorageSystemException, IOException {
+    try (var service = new ForecastService(HttpUserInteraction.context(systems, call), system)) {
+      service.poll();
+      return service.forecasts().stream().map(ForecastRow::forecast).toList();
+    }
   }
 
   private ApiResponse series(RequestContext call) throws IOException {

@@ -61,11 +61,6 @@ public record StoragePoolView(
     Pool.@Nullable Options options,
     List<VolumeOption> volumeOptions) {
 
-  static List<StoragePoolView> of(
-      Inventory inventory, HealthOverview statuses, RemedyCommandTarget commands) {
-    return inventory.pools().stream().map(pool -> of(inventory, pool, statuses, commands)).toList();
-  }
-
   static StoragePoolView of(
       Inventory inventory, Pool pool, HealthOverview statuses, RemedyCommandTarget commands) {
     var metadata = pool.metadata();

@@ -5,10 +5,15 @@ import io.lumeo.http.ApiResponse;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.HttpBodyType;
 import io.lumeo.http.RequestContext;
+import io.lumeo.http.UserRole;
 import io.lumeo.rest.EndpointGroup;
 import io.lumeo.rest.Paginator;
 import io.lumeo.service.client.RemoteDriverMessages.UsageRequest;
 import io.lumeo.service.client.RemoteDriverMessages.UsageView;
+import io.lumeo.service.inventory.InventoryService;
+import io.lumeo.service.inventory.VolumeLister;
+import io.lumeo.service.monitoring.DoctorReportView;
+import io.lumeo.service.monitoring.DoctorService;
 import io.lumeo.service.server.RegisteredStorageSystem;
 import io.lumeo.service.server.StorageSystemRegistry;
 import io.lumeo.service.snapshot.SnapshotService;
@@ -21,11 +26,11 @@ import io.lumeo.storage.content.ChangedExtent;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /// The resources that show systems and their pools, volumes, snapshots and trash.
@@ -57,6 +62,11 @@ record StorageSystemEndpoints(StorageSystemRegistry systems) implements Endpoint
                 "returns a system",
                 call -> ApiResponse.ok(view(systems.member(call.pathParam("system")))))
             .produces(HttpBodyType.one(StorageSystemView.class)),
+        ApiRoute.of(
+                "GET", SYSTEM + "/diagnosis", "checks a system for problems now", this::diagnose)
+            .requireRole(UserRole.OPERATOR)
+            .withDeadline(ApiRoute.LONG_DEADLINE)
+            .produces(HttpBodyType.one(DoctorReportView.class)),
         ApiRoute.of("GET", SYSTEM + "/pools", "lists the pools and volume groups", this::pools)
             .produces(HttpBodyType.many(StoragePoolView.class)),
         ApiRoute.of("GET", SYSTEM + "/pools/{pool}", "returns a pool or volume group", this::pool)
@@ -120,41 +130,40 @@ record StorageSystemEndpoints(StorageSystemRegistry systems) implements Endpoint
         new VolumeService(HttpUserInteraction.context(systems, call)).explain(ref(call)));
   }
 
-  private ApiResponse pools(RequestContext call) throws IOException {
-    var member = systems.member(call.pathParam("system"));
+  private ApiResponse diagnose(RequestContext call) throws StorageSystemException, IOException {
+    var doctor = new DoctorService(HttpUserInteraction.context(systems, call));
     return ApiResponse.ok(
-        member
-            .inventory()
-            .map(inventory ->
-                StoragePoolView.of(inventory, systems.statuses(), member.commandTarget()))
-            .orElse(List.of()));
+        DoctorReportView.of(doctor.examine(call.pathParam("system")).examination()));
+  }
+
+  private ApiResponse pools(RequestContext call) throws StorageSystemException, IOException {
+    return ApiResponse.ok(poolViews(call, ""));
   }
 
   private ApiResponse pool(RequestContext call) throws StorageSystemException, IOException {
-    var member = systems.member(call.pathParam("system"));
-    var inventory = member.requireInventory();
-    var pool = new VolumeNameResolver(inventory).pool(call.pathParam("pool"));
-    return ApiResponse.ok(
-        StoragePoolView.of(inventory, pool, systems.statuses(), member.commandTarget()));
+    return ApiResponse.ok(poolViews(call, call.pathParam("pool")).getFirst());
   }
 
-  private ApiResponse volumes(RequestContext call, boolean snapshots) throws IOException {
-    var member = systems.member(call.pathParam("system"));
-    var views =
-        member
-            .inventory()
-            .map(inventory ->
-                inventory.volumes().stream()
-                    .filter(volume ->
-                        volume.isSnapshot() == snapshots && !VolumeNameResolver.isTrashed(volume))
-                    .map(
-                        VolumeView.in(
-                            inventory,
-                            systems.statuses(),
-                            member.commandTarget(),
-                            systems.counts(member, inventory)))
-                    .toList())
-            .orElse(List.of());
+  private List<StoragePoolView> poolViews(RequestContext call, String name)
+      throws StorageSystemException, IOException {
+    var statuses = systems.statuses();
+    var commands = systems.member(call.pathParam("system")).commandTarget();
+    return new InventoryService(HttpUserInteraction.context(systems, call))
+        .pools(address(call, name))
+        .map(listed ->
+            StoragePoolView.of(listed.names().inventory(), listed.pool(), statuses, commands))
+        .rows();
+  }
+
+  private ApiResponse volumes(RequestContext call, boolean snapshots)
+      throws StorageSystemException, IOException {
+    var views = new ArrayList<VolumeView>();
+    for (var listed :
+        select(
+            call,
+            volume -> volume.isSnapshot() == snapshots && !VolumeNameResolver.isTrashed(volume))) {
+      views.addAll(volumeViews(call, listed));
+    }
     // Two groups of a host may have one name; only then is the uuid part of the position.
     var paths =
         views.stream().collect(Collectors.groupingBy(VolumeView::path, Collectors.counting()));
@@ -167,38 +176,40 @@ record StorageSystemEndpoints(StorageSystemRegistry systems) implements Endpoint
   }
 
   private ApiResponse volume(RequestContext call) throws StorageSystemException, IOException {
-    var member = systems.member(call.pathParam("system"));
-    var inventory = member.requireInventory();
-    var volume = ref(call).resolve(new VolumeNameResolver(inventory));
-    var counts =
-        call.flag(USAGE)
-            ? systems.count(member, inventory, Set.of(volume.uuid()), new HttpProgressAdapter(call))
-            : systems.counts(member, inventory);
     return ApiResponse.ok(
-        VolumeView.in(inventory, systems.statuses(), member.commandTarget(), counts).apply(volume));
+        volumeViews(call, lister(call).find(ref(call), call.flag(USAGE))).getFirst());
   }
 
-  private ApiResponse trash(RequestContext call) throws IOException {
-    var member = systems.member(call.pathParam("system"));
+  private List<VolumeView> volumeViews(RequestContext call, VolumeLister.SystemVolumes listed)
+      throws IOException {
+    var commands = systems.member(call.pathParam("system")).commandTarget();
+    return listed.volumes().stream()
+        .map(
+            VolumeView.in(
+                listed.names().inventory(), systems.statuses(), commands, listed.counts()))
+        .toList();
+  }
+
+  private List<VolumeLister.SystemVolumes> select(RequestContext call, Predicate<Volume> filter)
+      throws StorageSystemException, IOException {
+    return lister(call).list(address(call, ""), false, filter).systems().rows();
+  }
+
+  private VolumeLister lister(RequestContext call) throws IOException {
+    return new VolumeLister(HttpUserInteraction.context(systems, call));
+  }
+
+  private ApiResponse trash(RequestContext call) throws StorageSystemException, IOException {
     var views =
-        member
-            .inventory()
-            .map(inventory -> TrashView.of(inventory, systems.counts(member, inventory)))
-            .orElse(List.of());
+        select(call, VolumeNameResolver::isTrashed).stream().flatMap(TrashView::of).toList();
     return Paginator.of(
         call, views, view -> view.originalName() + " " + view.uuid(), Comparator.naturalOrder());
   }
 
   private ApiResponse count(RequestContext call) throws StorageSystemException, IOException {
-    var member = systems.member(call.pathParam("system"));
-    var inventory = member.requireInventory();
     var wanted = call.body(UsageRequest.class).volumes();
-    var uuids = wanted.isEmpty() ? inventory.volumes().stream().map(Volume::uuid).toList() : wanted;
-    var bytes = new TreeMap<String, Long>();
-    systems
-        .count(member, inventory, Set.copyOf(uuids), new HttpProgressAdapter(call))
-        .forEach((uuid, count) -> bytes.put(uuid, count.exclusiveBytes()));
-    return ApiResponse.ok(new UsageView(bytes));
+    return ApiResponse.ok(
+        new UsageView(lister(call).exclusiveBytes(call.pathParam("system"), wanted)));
   }
 
   // --- snapshot differences

@@ -1,14 +1,13 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.agent.ExclusiveSizeCache.Count;
+import io.lumeo.service.inventory.VolumeLister;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
-import java.util.List;
-import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A volume or snapshot in the trash.
@@ -30,11 +29,9 @@ public record TrashView(
     @Nullable Long exclusiveBytes,
     @Nullable Instant countedAt) {
 
-  static List<TrashView> of(Inventory inventory, Map<String, Count> counts) {
-    return inventory.volumes().stream()
-        .filter(VolumeNameResolver::isTrashed)
-        .map(volume -> of(inventory, volume, counts.get(volume.uuid())))
-        .toList();
+  static Stream<TrashView> of(VolumeLister.SystemVolumes trash) {
+    return trash.volumes().stream()
+        .map(volume -> of(trash.names().inventory(), volume, trash.counts().get(volume.uuid())));
   }
 
   private static TrashView of(Inventory inventory, Volume volume, @Nullable Count counted) {

@@ -33,7 +33,11 @@ class StoragePoolViewTest {
 
   @Test
   void provisionedSpaceCountsAgainstTheDataPool() {
-    var views = StoragePoolView.of(SampleDataPool.inventory(), STATUSES, DB1);
+    var inventory = SampleDataPool.inventory();
+    var views =
+        inventory.pools().stream()
+            .map(pool -> StoragePoolView.of(inventory, pool, STATUSES, DB1))
+            .toList();
 
     assertThat(views).extracting(StoragePoolView::provisionedBytes).containsExactly(0L, 1500L);
   }

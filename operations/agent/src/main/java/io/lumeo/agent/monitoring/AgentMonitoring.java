@@ -12,12 +12,10 @@ import io.lumeo.agent.forecast.ForecastJob;
 import io.lumeo.agent.forecast.HostForecast;
 import io.lumeo.agent.forecast.PolicyChangeDetector;
 import io.lumeo.agent.forecast.SizeIncreaseDetector;
-import io.lumeo.agent.forecast.UsageForecast;
 import io.lumeo.alerts.Alert;
 import io.lumeo.alerts.AlertDetails;
 import io.lumeo.alerts.AlertEngine;
 import io.lumeo.alerts.HealthOverview;
-import io.lumeo.alerts.Silence;
 import io.lumeo.alerts.channel.NotificationChannelContext;
 import io.lumeo.alerts.channel.NotificationDeliveryAttempt;
 import io.lumeo.alerts.metrics.PrometheusMetricsPage;
@@ -241,18 +239,6 @@ public final class AgentMonitoring implements MonitoringListener {
     return monitors.status().stream().map(HostStatus::lastPoll).toList();
   }
 
-  /// The usage forecasts of a host, first to be full first; empty before its first forecast.
-  public List<UsageForecast> usageForecasts(String host) {
-    var inventory = monitors.status(host).map(HostStatus::inventory);
-    var outlook = forecasts.forecast(host);
-    if (inventory.isEmpty() || outlook.isEmpty()) {
-      return List.of();
-    }
-    var rules =
-        AlertSettingsResolver.settings(configuration.get(), List.of(inventory.get())).rules();
-    return UsageForecast.of(inventory.get(), outlook.get(), rules);
-  }
-
   /// The firing, pending and recent alerts with their details, firing ones first.
   public List<AlertDetails> alerts() {
     return alerting.details();
@@ -266,11 +252,6 @@ public final class AgentMonitoring implements MonitoringListener {
   /// The status of everything, as of the last evaluation.
   public HealthOverview statuses() {
     return alerting.statuses();
-  }
-
-  /// The silences of the configuration and those that were added, ended ones included.
-  public List<Silence> silences() {
-    return alerting.silences();
   }
 
   /// The reports that are kept, the latest first.
@@ -301,16 +282,6 @@ public final class AgentMonitoring implements MonitoringListener {
   /// @param from the start of the reporting period
   ReportData report(ReportSettings settings, Instant from, Instant now) {
     return reports.generate(configuration.get(), settings, from, now);
-  }
-
-  /// Adds a silence, in place of one with the same id.
-  public void silence(Silence silence) {
-    alerting.silence(silence);
-  }
-
-  /// Ends a silence and returns whether there was one.
-  public boolean endSilence(String id) {
-    return alerting.endSilence(id);
   }
 
   /// The forecast of each polled host, by name.

@@ -13,7 +13,7 @@ import io.lumeo.agent.forecast.PolicyChangeDetector;
 import io.lumeo.agent.forecast.UsageForecast;
 import io.lumeo.agent.forecast.WhatIfScenario;
 import io.lumeo.agent.forecast.WhatIfScenarioEvaluator;
-import io.lumeo.alerts.AlertNotification;
+import io.lumeo.alerts.AlertDetails;
 import io.lumeo.alerts.AlertRule;
 import io.lumeo.alerts.AlertStore;
 import io.lumeo.alerts.channel.NotificationChannel;
@@ -190,11 +190,11 @@ public record OnDemandMonitoring(
     return new ReportBuilder(sources, configuration, settings, now.minus(period), now).report();
   }
 
-  /// The firing, unsilenced alerts, most severe first.
-  public List<AlertNotification> firing(Instant now) {
+  /// The firing, pending and recently resolved alerts, firing ones first.
+  public List<AlertDetails> alerts(Instant now) {
     var settings =
         AlertSettingsResolver.settings(configuration, HostStatus.inventories(statuses()));
-    return AlertStore.view(database).firing(settings, now);
+    return AlertStore.view(database).details(settings, now);
   }
 
   /// Sends a message that says it is a test, at once and without retries. Needs no state file.

@@ -7,6 +7,7 @@ import io.lumeo.agent.JobRunRecord;
 import io.lumeo.agent.ProblemStore;
 import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.forecast.CapacityUsage;
+import io.lumeo.alerts.AlertStore;
 import io.lumeo.alerts.DisplayedHealthStatus;
 import io.lumeo.alerts.LabelMatcher;
 import io.lumeo.alerts.Silence;
@@ -797,17 +798,18 @@ class AgentMonitoringTest {
       var host = HostFixture.host("db1");
       host.poolUsedBytes = 85 * HostFixture.GIB;
       station.hosts.add(host);
-      station.watch.silence(
-          new Silence(
-              "s",
-              List.of(LabelMatcher.parse("object=vg0/thin")),
-              station.now,
-              station.now.plusSeconds(3600),
-              "ann",
-              "known"));
+      AlertStore.view(station.database)
+          .add(
+              new Silence(
+                  "s",
+                  List.of(LabelMatcher.parse("object=vg0/thin")),
+                  station.now,
+                  station.now.plusSeconds(3600),
+                  "ann",
+                  "known"));
       station.polls(5);
       assertThat(station.notifications()).isEmpty();
-      assertThat(station.watch.endSilence("s")).isTrue();
+      assertThat(AlertStore.view(station.database).removeSilence("s")).isTrue();
       station.poll();
       assertThat(station.notifications()).hasSize(1);
     }

@@ -8,6 +8,7 @@ import com.icegreen.greenmail.util.ServerSetup;
 import io.lumeo.agent.JobRunRecord;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.RecurringHostJob;
+import io.lumeo.alerts.AlertDetails;
 import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditQuery;
@@ -241,7 +242,8 @@ class ReportSchedulerTest {
       assertThat(demand.forecast("db1", now)).isPresent();
       assertThat(demand.forecast("web1", now)).isEmpty();
 
-      assertThat(demand.firing(now))
+      assertThat(demand.alerts(now))
+          .filteredOn(AlertDetails::isActive)
           .extracting(notice -> notice.alert().rule())
           .contains("PoolDataFull");
     }

@@ -227,31 +227,37 @@ public final class AlertsConfigSection {
         : UnitFormat.format(Duration.ofMillis(Math.round(level * 1000)));
   }
 
-  /// Always includes a rule matcher, since a silence without matchers matches nothing.
   private static List<LabelMatcher> matchers(ConfigValues values) {
+    return silenceMatchers(
+        values.get("host", Glob.class),
+        values.get("object", Glob.class),
+        values.get("rule", Glob.class));
+  }
+
+  /// The matchers of a silence with these patterns. There is always at least one, since a silence
+  /// without matchers matches nothing.
+  public static List<LabelMatcher> silenceMatchers(Glob host, Glob object, Glob rule) {
     var rules =
         ProblemCode.alerts().stream()
-            .filter(code -> values.get("rule", Glob.class).matches(code.id()))
+            .filter(code -> rule.matches(code.id()))
             .map(ProblemCode::ruleName)
             .collect(Collectors.joining("|"));
-    var matchers = new ArrayList<>(List.of(new LabelMatcher("alertname", true, true, rules)));
-    var host = values.get("host", Glob.class);
+    var matchers = new ArrayList<LabelMatcher>();
     if (!host.equals(Glob.ANY)) {
       matchers.add(new LabelMatcher("host", true, true, expression(host)));
     }
-    var object = values.get("object", Glob.class);
     if (!object.equals(Glob.ANY)) {
       var anyGroup = object.hasSlash() ? "" : "(?:.*/)?";
       matchers.add(new LabelMatcher("object", true, true, anyGroup + expression(object)));
+    }
+    if (matchers.isEmpty() || !rule.equals(Glob.ANY)) {
+      matchers.addFirst(new LabelMatcher("alertname", true, true, rules));
     }
     return matchers;
   }
 
   private static String expression(Glob glob) {
-    return glob.text()
-        .chars()
-        .mapToObj(c -> c == '*' ? ".*" : c == '?' ? "." : Pattern.quote(Character.toString(c)))
-        .collect(Collectors.joining());
+    return glob.text().replaceAll("[^\\w/*?-]", "\\\\$0").replace("?", ".").replace("*", ".*");
   }
 
   private static void checkRule(

@@ -2,16 +2,15 @@ package io.lumeo.service.inventory;
 
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.service.local.LocalServiceContext;
-import io.lumeo.service.local.ResolvedStorageSystem;
-import io.lumeo.service.local.StorageSystemSelector;
+import io.lumeo.service.ObservedSystem;
+import io.lumeo.service.ServiceContext;
 import io.lumeo.service.pool.PoolService;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.RemedyCommandTarget;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
-import io.lumeo.storage.plan.IncompleteCopyValidator;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -19,14 +18,30 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Lists and describes pools and hosts. A null address stands for all systems.
-public record InventoryService(LocalServiceContext context) {
+public record InventoryService(ServiceContext context) {
   /// The rows of a list.
   ///
   /// @param hasPool false if all systems were listed and none has a pool
-  public record InventoryListing<T>(List<T> rows, boolean hasPool) {}
+  public record InventoryListing<T>(List<T> rows, boolean hasPool) {
+
+    public <R> InventoryListing<R> map(Function<T, R> mapper) {
+      return new InventoryListing<>(rows.stream().map(mapper).toList(), hasPool);
+    }
+  }
+
+  /// A pool in the inventory of its system.
+  ///
+  /// @param usageLevel as [ObservedSystem#usageLevel]
+  public record ListedPool(VolumeNameResolver names, Pool pool, @Nullable String usageLevel) {
+
+    public PoolRow row() {
+      return PoolRow.of(names, pool, usageLevel);
+    }
+  }
 
   /// The complete inventory of a system.
   ///
@@ -38,7 +53,7 @@ public record InventoryService(LocalServiceContext context) {
   ///
   /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public InventoryListing<PoolRow> pools(@Nullable StorageAddress address)
+  public InventoryListing<ListedPool> pools(@Nullable StorageAddress address)
       throws StorageSystemException, IOException {
     var path = address == null ? "" : address.path();
     return list(
@@ -46,7 +61,7 @@ public record InventoryService(LocalServiceContext context) {
         (target, names) -> {
           var pools = path.isEmpty() ? names.inventory().pools() : List.of(names.pool(path));
           return pools.stream()
-              .map(pool -> PoolRow.of(names, pool, target.usageLevel(pool)))
+              .map(pool -> new ListedPool(names, pool, target.usageLevel(pool)))
               .toList();
         });
   }
@@ -78,8 +93,8 @@ public record InventoryService(LocalServiceContext context) {
   /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
   public HostInventory host(String system) throws StorageSystemException, IOException {
-    var target = context.locator().locate(system);
-    var inventory = target.reader().inventory();
+    var target = context.observer().locate(system);
+    var inventory = target.inventory();
     var levels = new HashMap<String, String>();
     for (var pool : inventory.pools()) {
       var level = target.usageLevel(pool);
@@ -87,7 +102,8 @@ public record InventoryService(LocalServiceContext context) {
         levels.put(pool.uuid(), level);
       }
     }
-    return new HostInventory(inventory, levels, target.commandTarget(context.selector()));
+    return new HostInventory(
+        inventory, levels, target.commandTarget(context.observer().selector()));
   }
 
   /// The usage on the default system, of one pool or volume or of all.
@@ -95,7 +111,7 @@ public record InventoryService(LocalServiceContext context) {
   /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
   public List<UsageRow> usage(@Nullable String name) throws StorageSystemException, IOException {
-    var system = context.locator().locate("").reader();
+    var system = context.observer().locate("").reader();
     var found = system.inventory();
     var lines = new ArrayList<UsageRow>();
     for (var sample : system.usage()) {
@@ -111,46 +127,21 @@ public record InventoryService(LocalServiceContext context) {
     return lines;
   }
 
-  /// How a client or a virtual machine reaches a volume.
-  ///
-  /// @throws StorageSystemException.Unreachable if none can now
-  /// @throws IOException if the configuration or the state database cannot be accessed
-  public VolumeExport export(StorageAddress address) throws StorageSystemException, IOException {
-    return read(
-        address,
-        (target, names) ->
-            VolumeExport.of(
-                target,
-                names,
-                IncompleteCopyValidator.check(names.volumeOrSnapshot(address.path())),
-                location(target, context.selector())));
-  }
-
-  /// The location of a system, for a command that may run in another directory.
-  private static String location(ResolvedStorageSystem target, StorageSystemSelector options)
-      throws StorageSystemException, IOException {
-    var directory = target.directory();
-    if (directory.isPresent()) {
-      return HumanFormat.shellQuote(directory.get().toAbsolutePath().normalize().toString());
-    }
-    return String.join(" ", options.arguments().stream().map(HumanFormat::shellQuote).toList());
-  }
-
   /// Reads a system while it is kept open.
   @FunctionalInterface
   interface InventoryQuery<T> {
-    T of(ResolvedStorageSystem target, VolumeNameResolver names)
+    T of(ObservedSystem target, VolumeNameResolver names)
         throws StorageSystemException, IOException;
   }
 
   <T> T read(StorageAddress address, InventoryQuery<T> query)
       throws StorageSystemException, IOException {
-    return read(context.locator().locate(address.system()), query);
+    return read(context.observer().locate(address.system()), query);
   }
 
-  private <T> T read(ResolvedStorageSystem target, InventoryQuery<T> query)
+  private <T> T read(ObservedSystem target, InventoryQuery<T> query)
       throws StorageSystemException, IOException {
-    return context.read(target, (_, names) -> query.of(target, names));
+    return target.read(context.requester(), (_, names) -> query.of(target, names));
   }
 
   /// Collects rows from the given system, or from all. An unreadable system is only a warning,
@@ -158,9 +149,11 @@ public record InventoryService(LocalServiceContext context) {
   <T> InventoryListing<T> list(@Nullable StorageAddress address, InventoryQuery<List<T>> query)
       throws StorageSystemException, IOException {
     if (address != null) {
-      return new InventoryListing<>(read(address, query), true);
+      var target = context.observer().locate(address.system());
+      boolean isEmpty = !target.hasInventory() && address.path().isEmpty();
+      return new InventoryListing<>(isEmpty ? List.of() : read(target, query), true);
     }
-    var targets = context.locator().all(context::warn);
+    var targets = context.observer().all().stream().filter(ObservedSystem::hasInventory).toList();
     var rows = new ArrayList<T>();
     var skipped = new LinkedHashMap<String, Exception>();
     var hasPool = new AtomicBoolean();

@@ -38,7 +38,7 @@ public record PoolRow(
     double overProvisioning,
     String uuid) {
 
-  /// @param usageLevel as [io.lumeo.service.local.ResolvedStorageSystem#usageLevel]
+  /// @param usageLevel as [io.lumeo.service.ObservedSystem#usageLevel]
   static PoolRow of(VolumeNameResolver names, Pool pool, @Nullable String usageLevel) {
     var all =
         names.inventory().volumes().stream().filter(one -> one.pool().equals(pool.uuid())).toList();

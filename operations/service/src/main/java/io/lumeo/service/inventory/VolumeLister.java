@@ -5,10 +5,10 @@ import io.lumeo.agent.ExclusiveSizeCache.Count;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.ObservedSystem;
 import io.lumeo.service.ProgressActivity;
+import io.lumeo.service.ServiceContext;
 import io.lumeo.service.inventory.InventoryService.InventoryListing;
-import io.lumeo.service.local.LocalServiceContext;
-import io.lumeo.service.local.ResolvedStorageSystem;
 import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
@@ -27,6 +27,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -35,11 +38,14 @@ import org.jspecify.annotations.Nullable;
 /// Lists and describes volumes and snapshots, with the space that deleting each would free. For one
 /// request.
 public final class VolumeLister {
-  private final LocalServiceContext context;
+  /// Keeps concurrent requests from overwriting each other's counts.
+  private static final Object CACHE_LOCK = new Object();
+
+  private final ServiceContext context;
   private Instant now = Instant.MAX;
   private long snapshotCount;
 
-  public VolumeLister(LocalServiceContext context) {
+  public VolumeLister(ServiceContext context) {
     this.context = context;
   }
 
@@ -48,7 +54,22 @@ public final class VolumeLister {
   /// @param snapshotCount of the addressed objects, whether listed or not, outside the trash
   /// @param takenAt when the first system was read
   public record VolumeListResult(
-      InventoryListing<VolumeListRow> volumes, long snapshotCount, Instant takenAt) {}
+      InventoryListing<SystemVolumes> systems, long snapshotCount, Instant takenAt) {
+
+    /// The volumes of all systems as rows.
+    public InventoryListing<VolumeListRow> volumes() {
+      var rows =
+          systems.rows().stream()
+              .flatMap(one -> rows(one.names(), one.volumes(), one.counts()).stream());
+      return new InventoryListing<>(rows.toList(), systems.hasPool());
+    }
+  }
+
+  /// The selected volumes of one system.
+  ///
+  /// @param counts the exclusive space by UUID, where it is known
+  public record SystemVolumes(
+      VolumeNameResolver names, List<Volume> volumes, Map<String, Count> counts) {}
 
   /// Lists the volumes that `filter` accepts.
   ///
@@ -59,8 +80,46 @@ public final class VolumeLister {
   public VolumeListResult list(
       @Nullable StorageAddress address, boolean exact, Predicate<Volume> filter)
       throws StorageSystemException, IOException {
-    var volumes = rows(address, exact, filter);
+    var volumes = select(address, exact, filter);
     return new VolumeListResult(volumes, snapshotCount, now);
+  }
+
+  /// Finds one volume.
+  ///
+  /// @param exact whether to count its exclusive space now
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration or the state database cannot be accessed
+  public SystemVolumes find(VolumeLookup ref, boolean exact)
+      throws StorageSystemException, IOException {
+    return new InventoryService(context)
+        .read(
+            ref.address(),
+            (target, outline) -> {
+              var names = withDetails(target, outline, ref.resolve(outline)::equals, exact);
+              var one = List.of(ref.resolve(names));
+              return new SystemVolumes(names, one, counts(target, names.inventory(), one, exact));
+            });
+  }
+
+  /// Counts the exclusive space of volumes now, and caches it for lists.
+  ///
+  /// @param uuids empty for all volumes of the system; unknown ones are ignored
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration or the state database cannot be accessed
+  public SortedMap<String, Long> exclusiveBytes(String system, List<String> uuids)
+      throws StorageSystemException, IOException {
+    var target = context.observer().locate(system);
+    var inventory = target.inventory();
+    var wanted = Set.copyOf(uuids);
+    var volumes =
+        inventory.volumes().stream()
+            .filter(one -> wanted.isEmpty() || wanted.contains(one.uuid()))
+            .toList();
+    var bytes = new TreeMap<String, Long>();
+    counts(target, inventory, volumes, true)
+        .forEach((uuid, count) -> bytes.put(uuid, count.exclusiveBytes()));
+    bytes.keySet().retainAll(volumes.stream().map(Volume::uuid).collect(Collectors.toSet()));
+    return bytes;
   }
 
   /// The properties of one volume as JSON values, with its space counted now.
@@ -81,7 +140,7 @@ public final class VolumeLister {
 
   /// The volumes that `filter` accepts: of the system, pool or volume of an address, or of all
   /// systems. The snapshots of a volume count as part of it.
-  private InventoryListing<VolumeListRow> rows(
+  private InventoryListing<SystemVolumes> select(
       @Nullable StorageAddress address, boolean exact, Predicate<Volume> filter)
       throws StorageSystemException, IOException {
     return new InventoryService(context)
@@ -101,13 +160,18 @@ public final class VolumeLister {
                 }
               }
               warnOfUnwritablePools(names, volumes);
-              return rows(names, volumes, counts(target, names.inventory(), volumes, exact));
+              now = Collections.min(List.of(now, names.inventory().takenAt()));
+              return volumes.isEmpty()
+                  ? List.of()
+                  : List.of(
+                      new SystemVolumes(
+                          names, volumes, counts(target, names.inventory(), volumes, exact)));
             });
   }
 
-  private List<VolumeListRow> rows(
+  private static List<VolumeListRow> rows(
       VolumeNameResolver names, List<Volume> volumes, Map<String, Count> counts) {
-    now = Collections.min(List.of(now, names.inventory().takenAt()));
+
     var trashed = new HashMap<String, Integer>();
     var snapshots = new HashMap<String, Integer>();
     for (var volume : names.inventory().volumes()) {
@@ -175,11 +239,11 @@ public final class VolumeLister {
   /// Reads the full inventory if the outline lacks a requested volume's mounts, or its usage if
   /// `needsUsage` is set.
   private static VolumeNameResolver withDetails(
-      ResolvedStorageSystem target,
+      ObservedSystem target,
       VolumeNameResolver outline,
       Predicate<Volume> wanted,
       boolean needsUsage)
-      throws StorageSystemException {
+      throws StorageSystemException, IOException {
     boolean isUnknown =
         outline.inventory().volumes().stream()
             .filter(wanted)
@@ -189,7 +253,7 @@ public final class VolumeLister {
                         && one.data() == null
                         && (one.kind() == Volume.Kind.THIN
                             || one.kind() == Volume.Kind.THIN_SNAPSHOT)));
-    return isUnknown ? target.names(target.reader().inventory()) : outline;
+    return isUnknown ? target.names(target.inventory()) : outline;
   }
 
   private static boolean mayHideMount(Volume volume) {
@@ -201,7 +265,7 @@ public final class VolumeLister {
   }
 
   private Map<String, @Nullable Object> fields(
-      ResolvedStorageSystem target,
+      ObservedSystem target,
       VolumeNameResolver names,
       Volume volume,
       UnaryOperator<List<String>> tags)
@@ -253,7 +317,7 @@ public final class VolumeLister {
   }
 
   private Map<String, Count> counts(
-      ResolvedStorageSystem target, Inventory inventory, List<Volume> volumes, boolean exact)
+      ObservedSystem target, Inventory inventory, List<Volume> volumes, boolean exact)
       throws StorageSystemException, IOException {
     var counts = new HashMap<String, Count>();
     for (var pool : inventory.pools()) {
@@ -266,8 +330,11 @@ public final class VolumeLister {
       var known = target.counts(pool.uuid());
       var wanted = volumes.stream().filter(one -> one.pool().equals(pool.uuid())).toList();
       if (exact && !wanted.isEmpty()) {
-        known = known.with(count(target, inventory, wanted), inventory, pool.uuid());
-        saveCounts(target, pool, known);
+        var fresh = count(target, inventory, wanted);
+        synchronized (CACHE_LOCK) {
+          known = target.counts(pool.uuid()).with(fresh, inventory, pool.uuid());
+          saveCounts(target, pool, known);
+        }
       }
       counts.putAll(known.byUuid());
     }
@@ -301,8 +368,7 @@ public final class VolumeLister {
     };
   }
 
-  private Map<String, Count> count(
-      ResolvedStorageSystem target, Inventory inventory, List<Volume> volumes)
+  private Map<String, Count> count(ObservedSystem target, Inventory inventory, List<Volume> volumes)
       throws StorageSystemException, IOException {
     var uuids = volumes.stream().map(Volume::uuid).collect(Collectors.toSet());
     try (var progress = context.progress(ProgressActivity.STEPS)) {
@@ -311,7 +377,7 @@ public final class VolumeLister {
     }
   }
 
-  private void saveCounts(ResolvedStorageSystem target, Pool pool, ExclusiveSizeCache counts) {
+  private void saveCounts(ObservedSystem target, Pool pool, ExclusiveSizeCache counts) {
     try {
       target.saveCounts(pool.uuid(), counts);
     } catch (IOException failure) {

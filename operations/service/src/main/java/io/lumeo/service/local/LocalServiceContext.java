@@ -6,6 +6,8 @@ import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.change.ChangeService;
 import io.lumeo.agent.monitoring.OnDemandMonitoring;
 import io.lumeo.agent.process.TimeSource;
+import io.lumeo.audit.AuditEntry;
+import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.Configuration;
@@ -13,6 +15,7 @@ import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.service.HostResults;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.StorageSystemHandle;
+import io.lumeo.service.SystemObserver;
 import io.lumeo.service.UserInteraction;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.config.ConfigurationLocator;
@@ -58,6 +61,11 @@ public record LocalServiceContext(
   }
 
   @Override
+  public String callerName() {
+    return environment.author();
+  }
+
+  @Override
   public TimeSource time() {
     return environment.time();
   }
@@ -65,6 +73,27 @@ public record LocalServiceContext(
   @Override
   public RandomGenerator random() {
     return environment.random();
+  }
+
+  @Override
+  public SystemObserver observer() {
+    return new LocalSystemObserver(this);
+  }
+
+  @Override
+  public void changeState(String verb, List<String> targets, String reason, StateChange change)
+      throws IOException {
+    if (dryRun()) {
+      return;
+    }
+    try (var session = workspace(Optional.of(configuration()))) {
+      var entry =
+          AuditEntry.of(environment.actor(), "local", verb, AuditResult.DONE, reason)
+              .withTargets(targets, "");
+      var pending = session.begin(entry);
+      change.apply(session.database());
+      pending.end(List.of(entry));
+    }
   }
 
   @Override
@@ -122,13 +151,7 @@ public record LocalServiceContext(
   /// @throws IOException if the configuration is unreadable or invalid
   public <T> T read(ResolvedStorageSystem system, SystemQuery<T> query)
       throws StorageSystemException, IOException {
-    try (var _ = system.reader().keepOpen()) {
-      var names = system.names(system.reader().basicInventory());
-      if (names.inventory().isStale()) {
-        warn(names.systemName() + ": " + Inventory.STALE_WARNING);
-      }
-      return query.run(system.reader(), names);
-    }
+    return system.read(requester, query);
   }
 
   @Override

@@ -123,6 +123,10 @@ public final class LocalStateSession implements ChangeService.OpenRecorder, Stat
     return recorder;
   }
 
+  StateDatabase database() {
+    return database;
+  }
+
   /// Assigns an installation ID unless the state has one.
   ///
   /// @throws IOException if the state cannot be written

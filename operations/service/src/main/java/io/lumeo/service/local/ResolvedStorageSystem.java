@@ -2,18 +2,15 @@ package io.lumeo.service.local;
 
 import io.lumeo.agent.ExclusiveSizeCache;
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.monitoring.OnDemandMonitoring;
-import io.lumeo.alerts.BuiltInAlertRules;
-import io.lumeo.alerts.DisplayedHealthStatus;
-import io.lumeo.alerts.HealthOverview;
 import io.lumeo.block.StorageException;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.service.ObservedSystem;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.service.UserInteraction;
 import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.config.PoolConfigFiles;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.HostShell;
@@ -26,7 +23,6 @@ import java.time.ZoneId;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// A storage system resolved from an address. If a configuration covers it, manual changes obey
 /// that configuration's limits and go into its audit log.
@@ -46,7 +42,8 @@ public record ResolvedStorageSystem(
     Path state,
     Optional<Configuration> loadedConfiguration,
     ConfigurationLoader loader,
-    Supplier<List<String>> otherPrefixes) {
+    Supplier<List<String>> otherPrefixes)
+    implements ObservedSystem {
   /// Makes the system ready for changes.
   @FunctionalInterface
   public interface ConfigurationLoader {
@@ -72,6 +69,7 @@ public record ResolvedStorageSystem(
   ///
   /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
+  @Override
   public ConfiguredSystem configured() throws StorageSystemException, IOException {
     return loader.load();
   }
@@ -81,6 +79,7 @@ public record ResolvedStorageSystem(
   /// @param given the options that it was located with
   /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
+  @Override
   public List<String> commandOptions(StorageSystemSelector given)
       throws StorageSystemException, IOException {
     var named = ConfigurationFile.of(given.configuration(), environment).path();
@@ -121,6 +120,7 @@ public record ResolvedStorageSystem(
   ///
   /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
+  @Override
   public RemedyCommandTarget commandTarget(StorageSystemSelector given)
       throws StorageSystemException, IOException {
     var directory =
@@ -151,25 +151,13 @@ public record ResolvedStorageSystem(
                     + " clone a snapshot or create a volume");
   }
 
+  @Override
   public VolumeNameResolver names(Inventory inventory) {
     return new VolumeNameResolver(inventory, prefix, name, otherPrefixes)
         .withTimeSelection(() -> environment.time().instant().atZone(ZoneId.systemDefault()));
   }
 
-  /// `warning` or `critical` if a pool's usage is worse than its health, otherwise null. Lists must
-  /// be fast, so no configuration is read for this: without one, the defaults apply.
-  public @Nullable String usageLevel(Pool pool) {
-    if (!pool.isThin()) {
-      return null;
-    }
-    var rules =
-        loadedConfiguration.map(OnDemandMonitoring::rules).orElseGet(BuiltInAlertRules::defaults);
-    var level = new HealthOverview(rules, List.of()).usage(pool);
-    return level.compareTo(DisplayedHealthStatus.of(pool.health())) > 0
-        ? JsonRecordMapper.enumName(level)
-        : null;
-  }
-
+  @Override
   public ExclusiveSizeCache counts(String pool) {
     return ExclusiveSizeCache.read(state, pool);
   }
@@ -177,6 +165,7 @@ public record ResolvedStorageSystem(
   /// Caches a pool's exclusive space for later listings.
   ///
   /// @throws IOException if the state directory is not writable
+  @Override
   public void saveCounts(String pool, ExclusiveSizeCache counts) throws IOException {
     var directory = state.toAbsolutePath().getParent();
     if (directory != null
@@ -186,5 +175,18 @@ public record ResolvedStorageSystem(
           "%s is read-only or belongs to another user".formatted(directory));
     }
     counts.write(state.toAbsolutePath(), pool);
+  }
+
+  /// Keeps the system open during the query.
+  @Override
+  public <T> T read(UserInteraction requester, ServiceContext.SystemQuery<T> query)
+      throws StorageSystemException, IOException {
+    try (var _ = reader.keepOpen()) {
+      var names = names(reader.basicInventory());
+      if (names.inventory().isStale()) {
+        requester.warn(names.systemName() + ": " + Inventory.STALE_WARNING);
+      }
+      return query.run(reader, names);
+    }
   }
 }

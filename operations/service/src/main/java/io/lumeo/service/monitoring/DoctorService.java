@@ -10,8 +10,8 @@ import io.lumeo.policies.GrowthRule;
 import io.lumeo.problem.Severity;
 import io.lumeo.reports.doctor.HealthCheckReport;
 import io.lumeo.reports.doctor.HealthChecker;
-import io.lumeo.service.local.LocalServiceContext;
-import io.lumeo.service.local.ResolvedStorageSystem;
+import io.lumeo.service.ObservedSystem;
+import io.lumeo.service.ServiceContext;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Checks systems for problems and suggests remedies. It changes nothing.
-public record DoctorService(LocalServiceContext context) {
+public record DoctorService(ServiceContext context) {
   /// The problems of the systems that answered.
   ///
   /// @param examined their names, if none was requested
@@ -46,16 +46,15 @@ public record DoctorService(LocalServiceContext context) {
   /// @throws IOException if the configuration is unreadable or invalid
   public DoctorResult examine(String name) throws StorageSystemException, IOException {
 
-    if (!name.isEmpty() || context.selector().selectsSystem()) {
-      return new DoctorResult(examine(context.locator().locate(name)), List.of(), List.of(), null);
+    if (!name.isEmpty() || context.observer().selector().selectsSystem()) {
+      return new DoctorResult(examine(context.observer().locate(name)), List.of(), List.of(), null);
     }
-    var locator = context.locator();
+    var scope = context.observer().defaultScope();
     var warnings = new ArrayList<String>();
-    var all = locator.all(warnings::add);
     var examinations = new ArrayList<HealthCheckReport>();
     var examined = new ArrayList<String>();
     StorageSystemException first = null;
-    for (var located : locator.localSystems(all)) {
+    for (var located : scope.checked()) {
       try {
         examinations.add(examine(located));
         examined.add(located.name());
@@ -74,8 +73,8 @@ public record DoctorService(LocalServiceContext context) {
     return new DoctorResult(
         merge(examinations),
         examined,
-        all.stream()
-            .map(ResolvedStorageSystem::name)
+        scope.all().stream()
+            .map(ObservedSystem::name)
             .filter(one -> !examined.contains(one))
             .toList(),
         first);
@@ -89,12 +88,12 @@ public record DoctorService(LocalServiceContext context) {
         all.stream().flatMap(one -> one.gauges().stream()).toList());
   }
 
-  private HealthCheckReport examine(ResolvedStorageSystem target)
+  private HealthCheckReport examine(ObservedSystem target)
       throws StorageSystemException, IOException {
     var located = target.configured();
     var host = located.setup();
     var configuration = located.configuration();
-    var options = target.commandOptions(context.selector());
+    var options = target.commandOptions(context.observer().selector());
     var diagnosis = host.system().diagnose(inventory -> host.advisor(inventory, options));
     var inventory = diagnosis.inventory();
     var ineffective =
@@ -130,7 +129,7 @@ public record DoctorService(LocalServiceContext context) {
   /// host.
   private boolean isAgentRunning(Configuration configuration) {
     try {
-      return context.environment().agentPid(configuration).isPresent();
+      return context.hasAgent(configuration);
     } catch (IOException unknown) {
       return false;
     }

@@ -8,6 +8,7 @@ import io.lumeo.forecasts.OverProvisioningRatio;
 import io.lumeo.forecasts.SeriesForecast;
 import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.trend.ForecastMethod;
+import io.lumeo.problem.ProblemView;
 import io.lumeo.problem.Remedy;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// @param levels the thresholds crossed on the way
 /// @param first whether this resource runs out first on its host
 /// @param remedies commands or instructions; empty if no action is needed yet
+/// @param steps the same remedies as fields
 public record ForecastRow(
     ForecastView forecast,
     @Nullable ForecastMethod method,
@@ -31,7 +33,8 @@ public record ForecastRow(
     @Nullable ProvisioningRatios overProvisioning,
     List<UsageForecast.Level> levels,
     boolean first,
-    List<String> remedies) {
+    List<String> remedies,
+    List<ProblemView.RemedyStep> steps) {
 
   /// The total size of a pool's volumes relative to its capacity.
   ///
@@ -50,6 +53,7 @@ public record ForecastRow(
   static ForecastRow of(StorageSystemForecast host, UsageForecast usage, boolean withRemedies) {
     var forecast = usage.outlook() instanceof SeriesForecast any ? any : null;
     var ratios = host.outlook().provisioning().get(usage.uuid());
+    var remedies = withRemedies ? usage.remedies(host.advisor()) : List.<Remedy>of();
     return new ForecastRow(
         ForecastView.of(host.names().systemName(), host.name(usage.uuid()), usage),
         forecast == null ? null : forecast.method(),
@@ -61,9 +65,8 @@ public record ForecastRow(
             : null,
         usage.levels(),
         usage.first(),
-        withRemedies
-            ? usage.remedies(host.advisor()).stream().map(Remedy::line).toList()
-            : List.of());
+        remedies.stream().map(Remedy::line).toList(),
+        remedies.stream().map(ProblemView.RemedyStep::of).toList());
   }
 
   private static @Nullable String help(StorageSystemForecast host, UsageForecast usage) {

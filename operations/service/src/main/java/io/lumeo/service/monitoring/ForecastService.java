@@ -1,35 +1,26 @@
 package io.lumeo.service.monitoring;
 
-import io.lumeo.agent.PollResult;
 import io.lumeo.agent.forecast.UsageForecast;
 import io.lumeo.agent.forecast.WhatIfScenario;
 import io.lumeo.agent.monitoring.IoUtilization;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.configuration.Configuration;
 import io.lumeo.forecasts.CapacityRequirement;
 import io.lumeo.forecasts.LimitCrossingEstimate;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.HostResults;
-import io.lumeo.service.local.HostPollResult;
-import io.lumeo.service.local.LocalServiceContext;
-import io.lumeo.service.local.ResolvedStorageSystem;
-import io.lumeo.service.local.ResolvedStorageSystem.ConfiguredSystem;
+import io.lumeo.service.ServiceContext;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -49,18 +40,17 @@ public final class ForecastService implements AutoCloseable {
   /// pools.
   private static final double HALF_FULL = 0.5;
 
-  private final LocalServiceContext context;
+  private final ServiceContext context;
   private final @Nullable StorageAddress address;
   private final List<StorageSystemForecast> polled = new ArrayList<>();
 
-  /// The state databases that are open, by their directories.
-  private final Map<Path, Optional<StateDatabase>> samples = new HashMap<>();
+  private final List<StateDatabase> databases = new ArrayList<>();
 
   /// The UUID of the addressed object; null for all.
   private @Nullable String object;
 
   /// @param address a system, pool or volume; null for all systems
-  public ForecastService(LocalServiceContext context, @Nullable StorageAddress address) {
+  public ForecastService(ServiceContext context, @Nullable StorageAddress address) {
     this.context = context;
     this.address = address;
   }
@@ -70,30 +60,31 @@ public final class ForecastService implements AutoCloseable {
   /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
   public HostResults<Inventory> poll() throws StorageSystemException, IOException {
-    var locator = context.locator();
     var systems =
-        address == null ? locator.all(context::warn) : List.of(locator.locate(address.system()));
-    var polls = forecast(systems, polled);
+        context.observer().forecasts(address == null ? null : address.system(), databases::add);
+    polled.addAll(systems.rows());
     if (address != null && !address.path().isEmpty()) {
+      if (polled.isEmpty()) {
+        throw unknown(address);
+      }
       object = uuid(polled.getFirst().names(), address);
     }
-    return HostPollResult.results(
-        polled.stream().map(StorageSystemForecast::inventory).toList(), polls);
+    return new HostResults<>(
+        polled.stream().map(StorageSystemForecast::inventory).toList(),
+        systems.reachableCount(),
+        systems.failures());
   }
 
-  /// A sentence for each volume whose load approaches its measured limit.
-  public List<String> loadWarnings() {
-    var warnings = new ArrayList<String>();
-    for (var host : polled) {
-      for (var demand : demands(host)) {
-        if (demand.isPressing(context.now())) {
-          warnings.add(
-              "On %s, %s."
-                  .formatted(host.names().systemName(), demand.text(host.name(demand.uuid()))));
-        }
-      }
-    }
-    return warnings;
+  /// The volumes whose load approaches its measured limit.
+  public List<LoadForecastRow> highLoads() {
+    return polled.stream()
+        .flatMap(host ->
+            demands(host).stream()
+                .filter(demand -> demand.isPressing(context.now()))
+                .map(demand ->
+                    LoadForecastRow.of(
+                        host.names().systemName(), host.name(demand.uuid()), demand)))
+        .toList();
   }
 
   /// The usage forecasts, the soonest to fill first.
@@ -205,58 +196,7 @@ public final class ForecastService implements AutoCloseable {
 
   @Override
   public void close() {
-    samples.values().forEach(database -> database.ifPresent(StateDatabase::close));
-  }
-
-  /// Adds the forecast of each system that answers, and warns of the others.
-  ///
-  /// @return the polls that count, without failures of unconfigured systems: this host may have no
-  ///   LVM
-  private List<HostPollResult> forecast(
-      List<ResolvedStorageSystem> systems, List<StorageSystemForecast> hosts)
-      throws StorageSystemException, IOException {
-    var configured = new ArrayList<ConfiguredSystem>();
-    for (var system : systems) {
-      configured.add(system.open());
-    }
-    var setups = configured.stream().map(ConfiguredSystem::setup).toList();
-    var polls = HostPollResult.all(setups, context.environment().time());
-    boolean allFailed = polls.stream().allMatch(poll -> poll.failure() != null);
-    var counted = new ArrayList<HostPollResult>();
-    for (int i = 0; i < systems.size(); i++) {
-      var system = systems.get(i);
-      var setup = setups.get(i);
-
-      var seen = polls.get(i).resultOrWarn(system.name(), systems.size() == 1, context.requester());
-      if (seen.isPresent()) {
-        hosts.add(forecast(system, seen.get(), configured.get(i).configuration()));
-      }
-      boolean isDirectory = setup.settings().location().selectingDirectory().isPresent();
-      if (seen.isPresent() || allFailed || isDirectory || configured.get(i).isListed()) {
-        counted.add(polls.get(i));
-      }
-    }
-    return counted;
-  }
-
-  private StorageSystemForecast forecast(
-      ResolvedStorageSystem system, PollResult.Success poll, Optional<Configuration> configuration)
-      throws StorageSystemException, IOException {
-    var database = Optional.<StateDatabase>empty();
-    if (configuration.isPresent()) {
-      var state = configuration.get().state();
-      if (!samples.containsKey(state)) {
-        samples.put(state, context.environment().openState(configuration.get(), "samples"));
-      }
-      database = samples.getOrDefault(state, database);
-    }
-    return StorageSystemForecast.of(
-        system.names(poll.inventory()),
-        poll,
-        configuration,
-        database,
-        system.commandOptions(context.selector()),
-        context.now());
+    databases.forEach(StateDatabase::close);
   }
 
   private static String uuid(VolumeNameResolver names, StorageAddress address)

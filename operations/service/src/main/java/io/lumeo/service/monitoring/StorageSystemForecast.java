@@ -13,12 +13,15 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /// The forecast of one storage system, with or without measurements.
 ///
 /// @param history empty if no agent has measured anything
-record StorageSystemForecast(
+/// @param displayName the name of a pool or volume in results, by its UUID
+public record StorageSystemForecast(
     VolumeNameResolver names,
+    UnaryOperator<String> displayName,
     HostForecast outlook,
     RemedyAdvisor advisor,
     Optional<OnDemandMonitoring> history) {
@@ -27,7 +30,7 @@ record StorageSystemForecast(
   ///
   /// @param samples the state database, if it has samples
   /// @param options the options that select the system in suggested commands
-  static StorageSystemForecast of(
+  public static StorageSystemForecast of(
       VolumeNameResolver names,
       PollResult.Success poll,
       Optional<Configuration> configuration,
@@ -44,19 +47,24 @@ record StorageSystemForecast(
             .flatMap(measured -> measured.forecast(poll.host().name(), now))
             .orElseGet(() -> HostForecast.of(inventory, Map.of(), Map.of(), Map.of(), growth, now));
     var advisor = poll.host().advisor(inventory, options).withSnapshotSpace(outlook.spaces());
-    return new StorageSystemForecast(names, outlook, advisor, history);
+    return new StorageSystemForecast(
+        names, uuid -> address(names, uuid), outlook, advisor, history);
   }
 
   Inventory inventory() {
     return names.inventory();
   }
 
-  /// The address of a pool or volume.
   String name(String uuid) {
-    return inventory()
+    return displayName.apply(uuid);
+  }
+
+  private static String address(VolumeNameResolver names, String uuid) {
+    var inventory = names.inventory();
+    return inventory
         .pool(uuid)
         .map(pool -> names.address(pool).toString())
-        .or(() -> inventory().volume(uuid).map(volume -> names.address(volume).toString()))
+        .or(() -> inventory.volume(uuid).map(volume -> names.address(volume).toString()))
         .orElse(uuid);
   }
 

@@ -1,12 +1,8 @@
 package io.lumeo.service.server;
 
-import io.lumeo.agent.forecast.ForecastView;
 import io.lumeo.agent.monitoring.GeneratedReport;
 import io.lumeo.alerts.Alert;
-import io.lumeo.alerts.AlertDetails;
 import io.lumeo.alerts.AlertFix;
-import io.lumeo.alerts.LabelMatcher;
-import io.lumeo.alerts.Silence;
 import io.lumeo.audit.AuditChainStatus;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
@@ -22,26 +18,19 @@ import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.policy.PolicyRunService;
-import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/// The alerts, silences, forecasts, reports and audit log of the agent in this process.
+/// The remedies, time series, stored reports and audit log of the agent in this process.
 /// Thread-safe.
 public record MonitoringService(AgentFacade managed) {
-
-  private static final int MAX_MATCHERS = 20;
-
-  private static final int MAX_MATCHER_LENGTH = 500;
 
   private static final int FORECAST_POINTS = 24;
 
@@ -52,38 +41,14 @@ public record MonitoringService(AgentFacade managed) {
   public record TimeSeriesView(
       String measure, String unit, List<List<Double>> points, List<List<Double>> forecast) {}
 
-  /// A request to silence one alert, or all that match.
-  ///
-  /// @param alert an alert ID
-  /// @param comment the reason
-  public record SilenceRequest(
-      @Nullable String alert, List<String> matchers, Instant until, String comment) {}
-
   /// The result of a remedy.
   ///
   /// @param change null if the remedy runs a policy
   public record AppliedRemedy(@Nullable ChangeSetResult change, List<OperationResult> runs) {}
 
-  /// The most severe first.
-  public List<AlertDetails> alerts() {
-    return managed.watch().alerts();
-  }
-
   /// The options with which the command of a remedy finds the agent's configuration.
   public List<String> commandOptions() {
     return managed.watch().commandOptions();
-  }
-
-  /// Returns an alert.
-  ///
-  /// @throws StorageException if it does not exist
-  public Alert alert(String id) throws StorageException {
-    return managed.watch().alerts().stream()
-        .map(AlertDetails::alert)
-        .filter(any -> any.fingerprint().equals(id))
-        .findFirst()
-        .orElseThrow(
-            () -> new StorageException.NotFound("alert '%s' does not exist".formatted(id)));
   }
 
   /// Applies a remedy of an alert.
@@ -117,61 +82,6 @@ public record MonitoringService(AgentFacade managed) {
       // The caller gave no value, so the pool has changed since the server chose one.
       throw new StorageSystemException.StalePlan(stale.getMessage() + "; reload the alert");
     }
-  }
-
-  public List<Silence> silences() {
-    return managed.watch().silences();
-  }
-
-  /// Adds a silence to the agent's state.
-  ///
-  /// @throws IOException if the request is invalid or cannot be stored
-  public Silence silence(SilenceRequest wanted, String author) throws IOException {
-
-    var now = managed.now();
-    if (!wanted.until().isAfter(now)) {
-      throw new StorageException.InvalidArgument(
-          "invalid 'until' %s: expected a time in the future".formatted(wanted.until()));
-    }
-    if (wanted.comment().isBlank()) {
-      throw new StorageException.InvalidArgument("a silence requires a 'comment'");
-    }
-    var silence =
-        new Silence(
-            UUID.randomUUID().toString(),
-            matchers(wanted),
-            now,
-            wanted.until().truncatedTo(ChronoUnit.MILLIS),
-            author,
-            wanted.comment());
-    managed.watch().silence(silence);
-    return silence;
-  }
-
-  /// Ends a silence.
-  ///
-  /// @throws IOException if it does not exist or is defined in the configuration
-  public void endSilence(String id) throws IOException {
-
-    if (!managed.watch().endSilence(id)) {
-      throw new StorageException.NotFound(
-          id.startsWith("configuration-")
-              ? "silence '%s' is defined in the configuration; remove it there".formatted(id)
-              : "silence '%s' does not exist".formatted(id));
-    }
-  }
-
-  /// When the pools and volumes of these inventories will be full.
-  public List<ForecastView> forecasts(List<Inventory> inventories) {
-    return inventories.stream()
-        .flatMap(inventory ->
-            managed.watch().usageForecasts(inventory.system()).stream()
-                .map(forecast ->
-                    ForecastView.of(
-                        inventory.system(),
-                        inventory.nameOf(forecast.uuid()).orElse(forecast.uuid()),
-                        forecast)))
-        .toList();
   }
 
   /// At most `points` samples of a pool or volume, and its forecast for half that period.
@@ -217,41 +127,6 @@ public record MonitoringService(AgentFacade managed) {
   /// @throws IOException if the report cannot be written
   public GeneratedReport createReport(Optional<String> name, Duration period) throws IOException {
     return managed.watch().generateReport(name, period, managed.now());
-  }
-
-  private List<LabelMatcher> matchers(SilenceRequest wanted) throws StorageException {
-    if ((wanted.alert() == null) == wanted.matchers().isEmpty()) {
-      throw new StorageException.InvalidArgument(
-          "specify either an 'alert' ID or 'matchers' such as host=\"db1\"");
-    }
-    if (wanted.alert() != null) {
-      return matchers(wanted.alert());
-    }
-    if (wanted.matchers().size() > MAX_MATCHERS
-        || wanted.matchers().stream().anyMatch(text -> text.length() > MAX_MATCHER_LENGTH)) {
-      throw new StorageException.InvalidArgument(
-          "a silence can have at most %d matchers of %d characters each; create several silences"
-              .formatted(MAX_MATCHERS, MAX_MATCHER_LENGTH));
-    }
-    var matchers = new ArrayList<LabelMatcher>();
-    for (var text : wanted.matchers()) {
-      try {
-        matchers.add(LabelMatcher.parse(text));
-      } catch (IllegalArgumentException e) {
-        throw new StorageException.InvalidArgument(String.valueOf(e.getMessage()));
-      }
-    }
-    return matchers;
-  }
-
-  private List<LabelMatcher> matchers(String id) throws StorageException {
-    var alert = alert(id);
-    var matchers = new ArrayList<LabelMatcher>();
-    matchers.add(new LabelMatcher("alertname", true, false, alert.rule()));
-    alert
-        .labels()
-        .forEach((name, value) -> matchers.add(new LabelMatcher(name, true, false, value)));
-    return matchers;
   }
 
   /// The UUID of a pool or volume.

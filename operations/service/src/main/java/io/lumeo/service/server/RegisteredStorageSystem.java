@@ -108,7 +108,7 @@ public record RegisteredStorageSystem(
     };
   }
 
-  private StorageException notPolled() {
+  StorageException notPolled() {
     return new StorageException.Failed(
         "system %s has not been polled yet; try again in a moment".formatted(name()));
   }

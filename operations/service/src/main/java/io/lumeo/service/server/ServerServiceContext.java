@@ -16,6 +16,7 @@ import io.lumeo.service.HostResults;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.StateDatabaseSession;
 import io.lumeo.service.StorageSystemHandle;
+import io.lumeo.service.SystemObserver;
 import io.lumeo.service.UserInteraction;
 import io.lumeo.service.config.ConfigurationStore;
 import io.lumeo.storage.Inventory;
@@ -45,6 +46,11 @@ public record ServerServiceContext(
   }
 
   @Override
+  public String callerName() {
+    return author.actor().replaceFirst("^(user|token):", "");
+  }
+
+  @Override
   public TimeSource time() {
     return systems.managed().map(all -> all.state().time()).orElseGet(TimeSource::system);
   }
@@ -52,6 +58,20 @@ public record ServerServiceContext(
   @Override
   public RandomGenerator random() {
     return new Random();
+  }
+
+  @Override
+  public SystemObserver observer() {
+    return new ServerSystemObserver(this);
+  }
+
+  /// The server has recorded the request itself.
+  @Override
+  public void changeState(String verb, List<String> targets, String reason, StateChange change)
+      throws IOException {
+    if (!dryRun()) {
+      change.apply(managed().state().database());
+    }
   }
 
   @Override
@@ -70,8 +90,7 @@ public record ServerServiceContext(
   @Override
   public <T> T read(String system, SystemQuery<T> query)
       throws StorageSystemException, IOException {
-    var member = systems.member(system);
-    return query.run(member.setup().system(), new VolumeNameResolver(member.requireInventory()));
+    return observer().locate(system).read(requester, query);
   }
 
   @Override

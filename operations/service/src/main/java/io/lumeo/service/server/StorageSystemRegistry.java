@@ -1,35 +1,23 @@
 package io.lumeo.service.server;
 
-import io.lumeo.agent.ExclusiveSizeCache;
-import io.lumeo.agent.ExclusiveSizeCache.Count;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.change.ChangeService;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.alerts.HealthOverview;
 import io.lumeo.block.StorageException;
-import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.service.client.RemoteDriverMessages;
-import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.Volume;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.stream.Collectors;
 
 /// The systems under `/api/v1/systems`: those of the server's agent, if any, and the served pool,
 /// whether or not the agent manages it. Thread-safe.
 public final class StorageSystemRegistry {
-  private static final System.Logger LOG = System.getLogger(StorageSystemRegistry.class.getName());
 
   private final Optional<AgentFacade> managed;
   private final Optional<ManagedHost> pool;
@@ -120,52 +108,7 @@ public final class StorageSystemRegistry {
     return changes;
   }
 
-  // --- exclusive space
-
-  /// The latest counts of a system, by uuid.
-  public Map<String, Count> counts(RegisteredStorageSystem member, Inventory inventory) {
-    var all = new HashMap<String, Count>();
-    inventory
-        .pools()
-        .forEach(one -> all.putAll(ExclusiveSizeCache.read(state(member), one.uuid()).byUuid()));
-    all.putAll(ExclusiveSizeCache.in(inventory));
-    return all;
-  }
-
-  /// Computes exclusive space and caches it for listings.
-  ///
-  /// @throws StorageSystemException if the scan fails
-  /// @throws IOException if the system has not been polled yet
-  public Map<String, Count> count(
-      RegisteredStorageSystem member,
-      Inventory inventory,
-      Set<String> volumes,
-      ProgressMonitor progress)
-      throws StorageSystemException, IOException {
-    var bytes = member.setup().system().exclusiveBytes(volumes, progress);
-    var counts = ExclusiveSizeCache.at(bytes, now());
-    saveCounts(member, inventory, counts);
-    return counts;
-  }
-
-  private synchronized void saveCounts(
-      RegisteredStorageSystem member, Inventory inventory, Map<String, Count> fresh) {
-    var state = state(member);
-    var counted = inventory.volumes().stream().filter(volume -> fresh.containsKey(volume.uuid()));
-    try {
-      for (var uuid : counted.map(Volume::pool).collect(Collectors.toSet())) {
-        ExclusiveSizeCache.read(state, uuid).with(fresh, inventory, uuid).write(state, uuid);
-      }
-    } catch (IOException e) {
-      // The request must succeed even on a full disk; listings keep the older value.
-      LOG.log(
-          System.Logger.Level.WARNING,
-          "cannot cache the exclusive space usage of volumes: {0}",
-          e.toString());
-    }
-  }
-
-  private Path state(RegisteredStorageSystem member) {
+  Path state(RegisteredStorageSystem member) {
     return member.isPolled() ? managed.orElseThrow().configuration().state() : state;
   }
 }

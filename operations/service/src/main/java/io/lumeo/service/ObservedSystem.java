@@ -1,0 +1,103 @@
+package io.lumeo.service;
+
+import io.lumeo.agent.ExclusiveSizeCache;
+import io.lumeo.agent.monitoring.OnDemandMonitoring;
+import io.lumeo.alerts.BuiltInAlertRules;
+import io.lumeo.alerts.DisplayedHealthStatus;
+import io.lumeo.alerts.HealthOverview;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.service.local.ResolvedStorageSystem;
+import io.lumeo.service.local.StorageSystemSelector;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.health.RemedyCommandTarget;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// A storage system as lists and health checks read it.
+public interface ObservedSystem {
+
+  /// Its name in messages.
+  String name();
+
+  /// The SYSTEM of its addresses; empty for the default system.
+  String prefix();
+
+  /// False until a server has reached the system for the first time. Its lists are then empty.
+  default boolean hasInventory() {
+    return true;
+  }
+
+  /// The driver, for queries only.
+  ///
+  /// @throws IOException if a server has not polled the system yet
+  StorageSystem reader() throws IOException;
+
+  /// Runs a query on a recent inventory, which may lack usage and mounts.
+  ///
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration or the state database cannot be accessed
+  <T> T read(UserInteraction requester, ServiceContext.SystemQuery<T> query)
+      throws StorageSystemException, IOException;
+
+  /// The full inventory.
+  ///
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration or the state database cannot be accessed
+  default Inventory inventory() throws StorageSystemException, IOException {
+    return reader().inventory();
+  }
+
+  VolumeNameResolver names(Inventory inventory);
+
+  /// The system with the configuration that covers it.
+  ///
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration or the state database cannot be accessed
+  ResolvedStorageSystem.ConfiguredSystem configured() throws StorageSystemException, IOException;
+
+  /// The configuration, if it has been read already.
+  Optional<Configuration> loadedConfiguration();
+
+  /// The options that select this system from any working directory.
+  ///
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration or the state database cannot be accessed
+  List<String> commandOptions(StorageSystemSelector given)
+      throws StorageSystemException, IOException;
+
+  /// How the commands of remedies reach it from any working directory.
+  ///
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration or the state database cannot be accessed
+  RemedyCommandTarget commandTarget(StorageSystemSelector given)
+      throws StorageSystemException, IOException;
+
+  /// The cached exclusive space of a pool's volumes.
+  ExclusiveSizeCache counts(String pool);
+
+  /// Caches a pool's exclusive space for later listings.
+  ///
+  /// @throws IOException if the state directory is not writable
+  void saveCounts(String pool, ExclusiveSizeCache counts) throws IOException;
+
+  /// `warning` or `critical` if a pool's usage is worse than its health, otherwise null. Lists must
+  /// be fast, so no configuration is read for this: without one, the defaults apply.
+  default @Nullable String usageLevel(Pool pool) {
+    if (!pool.isThin()) {
+      return null;
+    }
+    var rules =
+        loadedConfiguration().map(OnDemandMonitoring::rules).orElseGet(BuiltInAlertRules::defaults);
+    var level = new HealthOverview(rules, List.of()).usage(pool);
+    return level.compareTo(DisplayedHealthStatus.of(pool.health())) > 0
+        ? JsonRecordMapper.enumName(level)
+        : null;
+  }
+}

@@ -1,0 +1,55 @@
+package io.lumeo.service;
+
+import io.lumeo.alerts.AlertDetails;
+import io.lumeo.service.local.StorageSystemSelector;
+import io.lumeo.service.monitoring.StorageSystemForecast;
+import io.lumeo.state.StateDatabase;
+import io.lumeo.storage.StorageSystemException;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// The source of inventories, alerts and forecasts. A command polls the systems and reads the state
+/// database; a server answers from its agent's memory, so that viewers cause no load.
+public interface SystemObserver {
+
+  /// The options with which the caller selected a system.
+  StorageSystemSelector selector();
+
+  /// Finds the SYSTEM of an address.
+  ///
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration or the state database cannot be accessed
+  ObservedSystem locate(String system) throws StorageSystemException, IOException;
+
+  /// All known systems.
+  ///
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration or the state database cannot be accessed
+  List<? extends ObservedSystem> all() throws StorageSystemException, IOException;
+
+  /// All known systems, and those that a health check covers unless one is named.
+  ///
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration or the state database cannot be accessed
+  DefaultScope defaultScope() throws StorageSystemException, IOException;
+
+  /// The firing, pending and recently resolved alerts of one system, or of all.
+  ///
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration or the state database cannot be accessed
+  List<AlertDetails> alerts(@Nullable String system) throws StorageSystemException, IOException;
+
+  /// The forecasts of one system, or of all.
+  ///
+  /// @param opened receives the databases that the forecasts read, for the caller to close
+  /// @throws StorageSystemException if the only system cannot be read
+  /// @throws IOException if the configuration or the state database cannot be read
+  HostResults<StorageSystemForecast> forecasts(
+      @Nullable String system, Consumer<StateDatabase> opened)
+      throws StorageSystemException, IOException;
+
+  /// The known systems, and those among them that are checked by default.
+  record DefaultScope(List<? extends ObservedSystem> all, List<? extends ObservedSystem> checked) {}
+}

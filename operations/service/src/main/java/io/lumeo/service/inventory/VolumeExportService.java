@@ -1,0 +1,40 @@
+package io.lumeo.service.inventory;
+
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.service.local.LocalServiceContext;
+import io.lumeo.service.local.ResolvedStorageSystem;
+import io.lumeo.service.local.StorageSystemSelector;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.plan.IncompleteCopyValidator;
+import java.io.IOException;
+
+/// Describes how clients on this machine connect to a volume.
+public record VolumeExportService(LocalServiceContext context) {
+
+  /// How a client or a virtual machine reaches a volume.
+  ///
+  /// @throws StorageSystemException.Unreachable if none can now
+  /// @throws IOException if the configuration or the state database cannot be accessed
+  public VolumeExport export(StorageAddress address) throws StorageSystemException, IOException {
+    var target = context.locator().locate(address.system());
+    return context.read(
+        target,
+        (_, names) ->
+            VolumeExport.of(
+                target,
+                names,
+                IncompleteCopyValidator.check(names.volumeOrSnapshot(address.path())),
+                location(target, context.selector())));
+  }
+
+  /// The location of a system, for a command that may run in another directory.
+  private static String location(ResolvedStorageSystem target, StorageSystemSelector options)
+      throws StorageSystemException, IOException {
+    var directory = target.directory();
+    if (directory.isPresent()) {
+      return HumanFormat.shellQuote(directory.get().toAbsolutePath().normalize().toString());
+    }
+    return String.join(" ", options.arguments().stream().map(HumanFormat::shellQuote).toList());
+  }
+}

@@ -1,0 +1,169 @@
+package io.lumeo.service.server;
+
+import io.lumeo.agent.ExclusiveSizeCache;
+import io.lumeo.agent.PollResult;
+import io.lumeo.agent.monitoring.OnDemandMonitoring;
+import io.lumeo.alerts.AlertDetails;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.service.HostResults;
+import io.lumeo.service.ObservedSystem;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.service.SystemObserver;
+import io.lumeo.service.UserInteraction;
+import io.lumeo.service.local.ResolvedStorageSystem.ConfiguredSystem;
+import io.lumeo.service.local.StorageSystemSelector;
+import io.lumeo.service.monitoring.StorageSystemForecast;
+import io.lumeo.state.StateDatabase;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.health.RemedyCommandTarget;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// Answers from the latest polls and calculations of the agent in this process.
+record ServerSystemObserver(ServerServiceContext context) implements SystemObserver {
+
+  @Override
+  public StorageSystemSelector selector() {
+    return StorageSystemSelector.DEFAULT;
+  }
+
+  @Override
+  public ObservedSystem locate(String system) throws IOException {
+    return observe(context.systems().member(system));
+  }
+
+  @Override
+  public List<ObservedSystem> all() {
+    return context.systems().members().stream().map(this::observe).toList();
+  }
+
+  @Override
+  public DefaultScope defaultScope() {
+    var all = all();
+    return new DefaultScope(all, all);
+  }
+
+  @Override
+  public List<AlertDetails> alerts(@Nullable String system) {
+    return context.managed().watch().alerts().stream()
+        .filter(one -> system == null || one.alert().system().equals(system))
+        .toList();
+  }
+
+  /// Omits the systems that the agent has not forecast yet.
+  @Override
+  public HostResults<StorageSystemForecast> forecasts(
+      @Nullable String system, Consumer<StateDatabase> opened) throws IOException {
+    var managed = context.managed();
+    var outlooks = managed.watch().outlooks();
+    var forecasts = new ArrayList<StorageSystemForecast>();
+    for (var member : managed.members(Optional.ofNullable(system))) {
+      var outlook = outlooks.get(member.name());
+      var inventory = member.inventory().orElse(null);
+      if (outlook != null && inventory != null) {
+        var poll =
+            new PollResult.Success(
+                member.setup(), context.now(), inventory, List.of(), Duration.ZERO);
+        forecasts.add(
+            new StorageSystemForecast(
+                new VolumeNameResolver(inventory),
+                uuid -> inventory.nameOf(uuid).orElse(uuid),
+                outlook,
+                poll.host()
+                    .advisor(inventory, member.commandOptions())
+                    .withSnapshotSpace(outlook.spaces()),
+                Optional.of(
+                    new OnDemandMonitoring(
+                        managed.configuration(), managed.state().database(), List.of(poll)))));
+      }
+    }
+    return new HostResults<>(forecasts, forecasts.size(), List.of());
+  }
+
+  private ObservedSystem observe(RegisteredStorageSystem member) {
+    var systems = context.systems();
+    return new PolledSystem(
+        member,
+        member.inventory(),
+        systems.state(member),
+        systems.managed().map(AgentFacade::configuration));
+  }
+
+  private record PolledSystem(
+      RegisteredStorageSystem member,
+      Optional<Inventory> latest,
+      Path state,
+      Optional<Configuration> loadedConfiguration)
+      implements ObservedSystem {
+
+    @Override
+    public String name() {
+      return member.name();
+    }
+
+    @Override
+    public String prefix() {
+      return member.name();
+    }
+
+    @Override
+    public boolean hasInventory() {
+      return latest.isPresent();
+    }
+
+    @Override
+    public StorageSystem reader() throws IOException {
+      return member.setup().system();
+    }
+
+    @Override
+    public <T> T read(UserInteraction requester, ServiceContext.SystemQuery<T> query)
+        throws StorageSystemException, IOException {
+      return query.run(reader(), names(inventory()));
+    }
+
+    @Override
+    public Inventory inventory() throws IOException {
+      return latest.orElseThrow(member::notPolled);
+    }
+
+    @Override
+    public VolumeNameResolver names(Inventory inventory) {
+      return new VolumeNameResolver(inventory);
+    }
+
+    @Override
+    public ConfiguredSystem configured() throws IOException {
+      return new ConfiguredSystem(member.setup(), loadedConfiguration);
+    }
+
+    @Override
+    public List<String> commandOptions(StorageSystemSelector given) {
+      return member.commandOptions();
+    }
+
+    @Override
+    public RemedyCommandTarget commandTarget(StorageSystemSelector given) {
+      return member.commandTarget();
+    }
+
+    @Override
+    public ExclusiveSizeCache counts(String pool) {
+      return ExclusiveSizeCache.read(state, pool);
+    }
+
+    @Override
+    public void saveCounts(String pool, ExclusiveSizeCache counts) throws IOException {
+      counts.write(state, pool);
+    }
+  }
+}
