@@ -78,6 +78,7 @@ tests:
       - {series: 'lumeo_policy_overdue{host="db1",policy="n"}', values: '1x30'}
       - {series: 'lumeo_copy_failed{host="db1",policy="n",target="b"}', values: '1x30'}
       - {series: 'lumeo_backup_failed{host="db1",policy="n",target="b"}', values: '1x30'}
+      - {series: 'lumeo_backup_other_writer{host="db1",policy="n",target="b"}', values: '1x30'}
       - {series: 'lumeo_backup_verification_failed{host="db1",policy="n",target="b"}', values: '1x30'}
       - {series: 'lumeo_backup_holds_pool_used_ratio{host="db1",policy="n",target="b"}', values: '0.8x30'}
       - {series: 'lumeo_backed_up_to_timestamp_seconds{host="db1",policy="n",target="b"}', values: '-172800x30'}
@@ -119,6 +120,7 @@ tests:
           - {labels: '{alertname="PolicyOverdue",severity="warning"}', value: 1}
           - {labels: '{alertname="CopyFailed",severity="warning"}', value: 1}
           - {labels: '{alertname="BackupFailed",severity="warning"}', value: 1}
+          - {labels: '{alertname="BackupOtherWriter",severity="warning"}', value: 1}
           - {labels: '{alertname="BackupVerificationFailed",severity="critical"}', value: 1}
           - {labels: '{alertname="BackupHoldsFillPool",severity="warning"}', value: 1}
           - {labels: '{alertname="BackupOld",severity="warning"}', value: 1}

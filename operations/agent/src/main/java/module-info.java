@@ -15,11 +15,13 @@ module io.lumeo.agent {
   requires transitive io.lumeo.storage;
   requires java.sql;
   requires java.xml;
+  requires io.lumeo.filesystem;
   requires io.lumeo.http;
   requires jdk.unsupported;
   requires static transitive org.jspecify;
 
   exports io.lumeo.agent;
+  exports io.lumeo.agent.backup;
   exports io.lumeo.agent.runs;
   exports io.lumeo.agent.monitoring;
   exports io.lumeo.agent.change;

@@ -238,6 +238,8 @@ export const problemsZh: Record<string, string> = {
   'backup-old.meaning': '如果主机损毁，最近一次完好备份之后写入的内容都会丢失。',
   'backup-verification-failed.title': '{host} 上策略 {policy} 在 {target} 中的备份已损坏',
   'backup-verification-failed.meaning': '受影响的备份无法完整恢复。快照仍在的备份会重新上传，新的备份不会使用损坏的数据。',
+  'backup-other-writer.title': '另一个安装实例已将 {host} 上策略 {policy} 的卷备份到 {target}',
+  'backup-other-writer.meaning': '存储池或机器曾被复制、迁移或恢复。保留规则不会删除另一个实例写入的备份。',
   'backup-holds-fill-pool.title': '{host} 上的存储池已用 {value}，而策略 {policy} 仍为 {target} 保留着过期的快照',
   'backup-holds-fill-pool.meaning': '尚未备份的快照以及作为下次备份基准的快照会超期保留，其空间无法重用。',
   'host-down.title': '主机 {host} 没有响应',

@@ -112,6 +112,9 @@ public final class CliCommandFormatter implements RemedyCommandFormatter {
       case COPY_SNAPSHOT -> "snapshot copy {name}";
       case COMPARE_COPIES -> "snapshot compare {name}";
       case CREATE_REPOSITORY -> "backup init";
+      case ADD_REPOSITORY -> "backup repository add";
+      case TRUST_REPOSITORY -> "backup repository trust {repository}";
+      case ADOPT_POLICY -> "policy adopt {policy}";
       case CREATE_BACKUP -> "backup create";
       case RESTORE_BACKUP -> "backup restore {repository} {name}";
       case VERIFY_BACKUP -> "backup verify {repository}";

@@ -19,6 +19,9 @@ import java.util.stream.Stream;
 /// The entries of one file system type in an fstab(5) file. All other lines are kept as they are.
 public record FstabFile(Path file, String type) {
 
+  /// The volumes that this machine mounts at boot.
+  public static final FstabFile SYSTEM = new FstabFile(Path.of("/etc/fstab"), "lumeo");
+
   /// One line of the file, without escapes.
   public record Entry(String source, String target, String type, List<String> options) {
     private static Optional<Entry> parse(String line) {

@@ -34,13 +34,14 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
@@ -151,7 +152,7 @@ public final class Agent implements AutoCloseable {
             () -> source.current().orElse(first));
     this.monitoring = dependencies.monitoring().create(state);
     this.clock = ClockJumpDetector.open(dependencies.time(), database);
-    this.installation = InstallationId.open(database, dependencies.random());
+    this.installation = InstallationId.open(database, first.state(), dependencies.random());
     this.wakeup = dependencies.time().newWakeup();
     state
         .changes()
@@ -321,7 +322,10 @@ public final class Agent implements AutoCloseable {
 
   /// The loops of one host, or the periodic jobs of all.
   private final class LoopGroup {
-    private final List<HostJobLoop> loops = new ArrayList<>();
+    /// The first loop of a host polls it.
+    private final List<HostJobLoop> loops = new CopyOnWriteArrayList<>();
+
+    private final Map<String, HostJobLoop> transfers = new ConcurrentHashMap<>();
     private final List<Thread> threads = new ArrayList<>();
     private final AtomicBoolean stopRequested = new AtomicBoolean();
     private volatile @Nullable HostWorker work;
@@ -351,8 +355,9 @@ public final class Agent implements AutoCloseable {
       return loops.getLast();
     }
 
+    /// Starts the loops that have no thread yet.
     void start(String name) {
-      for (var loop : loops) {
+      for (var loop : loops.subList(threads.size(), loops.size())) {
         threads.add(Thread.ofVirtual().name("agent " + name).start(loop));
       }
     }
@@ -406,10 +411,21 @@ public final class Agent implements AutoCloseable {
   private void openHosts(Configuration configuration) {
     for (var settings : configuration.hosts()) {
       if (!groups.containsKey(settings.name())) {
-        var group = group(setup(settings));
-        groups.put(settings.name(), group);
-        group.start(settings.name());
+        groups.put(settings.name(), group(setup(settings)));
       }
+      var group = Objects.requireNonNull(groups.get(settings.name()));
+      var work = Objects.requireNonNull(group.work);
+      work.transfers()
+          .forEach((destination, round) ->
+              group.transfers.computeIfAbsent(
+                  destination,
+                  _ ->
+                      group.add(
+                          settings.name(),
+                          AUDIT_LOG + " of " + destination,
+                          LONG_HEARTBEAT_TIMEOUT,
+                          thenWake(work, round, List.of(group.loops.getFirst())))));
+      group.start(settings.name());
     }
   }
 
@@ -426,34 +442,38 @@ public final class Agent implements AutoCloseable {
     group.work = work;
     var name = host.name();
     var poll = group.add(name, AUDIT_LOG, HEARTBEAT_TIMEOUT, work::monitor);
-    // After a round, not after each change: one round may make a thousand snapshots.
-    BiFunction<HostJobLoop.Round, HostJobLoop, HostJobLoop.Round> thenWake =
-        (round, loop) ->
-            () -> {
-              var before = work.changeCount();
-              var next = round.perform();
-              if (work.changeCount() != before) {
-                loop.wake();
-              }
-              return next;
-            };
-    UnaryOperator<HostJobLoop.Round> thenPoll = round -> thenWake.apply(round, poll);
-    var backups =
-        group.add(
-            name, AUDIT_LOG + " of backups", LONG_HEARTBEAT_TIMEOUT, thenPoll.apply(work::backUp));
+    UnaryOperator<HostJobLoop.Round> thenPoll = round -> thenWake(work, round, List.of(poll));
     group.add(
         name,
         AUDIT_LOG + " of snapshots",
         HEARTBEAT_TIMEOUT,
-        thenWake.apply(thenPoll.apply(work::snapshot), backups));
+        thenWake(work, thenPoll.apply(work::snapshot), group.transfers.values()));
 
     group.add(
         name,
         AUDIT_LOG + " of maintenance",
         LONG_HEARTBEAT_TIMEOUT,
         thenPoll.apply(work::maintain));
-    group.add(name, AUDIT_LOG + " of copies", LONG_HEARTBEAT_TIMEOUT, thenPoll.apply(work::copy));
+    group.add(
+        name,
+        AUDIT_LOG + " of copies",
+        LONG_HEARTBEAT_TIMEOUT,
+        thenPoll.apply(work::cleanUpTransfers));
     return group;
+  }
+
+  /// Wakes loops after a round that has changed the host, not after each change: one round may make
+  /// a thousand snapshots.
+  private static HostJobLoop.Round thenWake(
+      HostWorker work, HostJobLoop.Round round, Collection<HostJobLoop> loops) {
+    return () -> {
+      var before = work.changeCount();
+      var next = round.perform();
+      if (work.changeCount() != before) {
+        loops.forEach(HostJobLoop::wake);
+      }
+      return next;
+    };
   }
 
   /// A host that copies can go to, by name: a managed one, or a migration's own.

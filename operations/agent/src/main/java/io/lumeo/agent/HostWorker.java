@@ -26,19 +26,22 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The agent's work for one host, as five kinds of rounds. Each has its own thread, so that a long
-/// verification never delays pool growth: [#monitor] polls and extends, [#snapshot] creates and
-/// deletes snapshots, [#maintain] verifies and trims, [#copy] replicates snapshots, and [#backUp]
-/// backs them up.
+/// The agent's work for one host, as rounds. Each has its own thread, so that a long verification
+/// never delays pool growth: [#monitor] polls and extends, [#snapshot] creates and deletes
+/// snapshots, [#maintain] verifies and trims, and [#transfers] replicate and back up snapshots.
 final class HostWorker {
   private static final System.Logger LOG = System.getLogger(HostWorker.class.getName());
 
@@ -69,8 +72,8 @@ final class HostWorker {
   private final AutoExtendRun growth;
   private final SnapshotScheduler scheduler;
   private final ScheduledMaintenance maintenance;
-  private final SnapshotReplicator replicator;
-  private final BackupScheduler backups;
+  private final Supplier<SnapshotReplicator> replicators;
+  private final Supplier<BackupScheduler> backups;
 
   /// Whether the previous agent's leftovers have been checked.
   private volatile boolean isReady;
@@ -121,8 +124,8 @@ final class HostWorker {
     this.growth = new AutoExtendRun(context);
     this.scheduler = new SnapshotScheduler(context);
     this.maintenance = new ScheduledMaintenance(context);
-    this.replicator = new SnapshotReplicator(context, hosts);
-    this.backups = new BackupScheduler(context, hosts);
+    this.replicators = () -> new SnapshotReplicator(context, hosts);
+    this.backups = () -> new BackupScheduler(context, hosts);
   }
 
   ManagedHost host() {
@@ -392,32 +395,63 @@ final class HostWorker {
         .toList();
   }
 
-  /// Copies missing snapshots to other hosts.
-  ///
-  /// @return when there is more to copy
-  Instant copy() throws StorageSystemException, IOException {
+  /// Cleans up after destinations that are no longer configured.
+  Instant cleanUpTransfers() throws StorageSystemException, IOException {
     var seen = recent;
-    if (!isReady || (seen == null && !isCopied())) {
+    if (!isReady || seen == null) {
       return time.instant().plus(MIN_POLL_INTERVAL);
     }
-    return seen != null && (isWithin(RECENT, seen) || !isCopied())
-        ? replicator.round(seen)
-        : replicator.round();
+    replicators.get().cleanUp(seen);
+    backups.get().cleanUp(seen);
+    return Instant.MAX;
   }
 
-  /// Backs up snapshots, and maintains the repositories.
-  ///
-  /// @return when more is due
-  Instant backUp() throws StorageSystemException, IOException {
+  /// New rounds for all hosts and repositories that policies send snapshots to, by a description of
+  /// each. A round idles once its destination is removed.
+  Map<String, HostJobLoop.Round> transfers() {
+    var rounds = new TreeMap<String, HostJobLoop.Round>();
+    for (var policy : state.configuration().get().policies()) {
+      for (var copies : policy.copies()) {
+        var replicator = replicators.get();
+        rounds.put(
+            "copies to " + copies.to(),
+            () ->
+                transfer(
+                    any -> any.copies().stream().anyMatch(other -> other.to().equals(copies.to())),
+                    seen -> replicator.round(copies.to(), seen)));
+      }
+      for (var settings : policy.backups()) {
+        var uploads = backups.get();
+        var address = settings.repository().address();
+        rounds.put(
+            "backups to " + address,
+            () ->
+                transfer(
+                    any ->
+                        any.backups().stream()
+                            .anyMatch(other -> other.repository().address().equals(address)),
+                    seen -> uploads.round(address, seen)));
+      }
+    }
+    return rounds;
+  }
+
+  private interface Transfer {
+    Instant run(Inventory seen) throws IOException;
+  }
+
+  /// Only a destination that gets this host's snapshots is worth a new inventory.
+  private Instant transfer(Predicate<PolicySettings> usesDestination, Transfer transfer)
+      throws StorageSystemException, IOException {
     var seen = recent;
-    boolean isBackedUp =
+    boolean isUsed =
         state.configuration().get().policies().stream()
-            .anyMatch(policy -> !policy.backups().isEmpty() && selectsHost(policy));
-    if (!isReady || (seen == null && !isBackedUp)) {
+            .anyMatch(usesDestination.and(this::selectsHost));
+    if (!isReady || (seen == null && !isUsed)) {
       return time.instant().plus(MIN_POLL_INTERVAL);
     }
-    return backups.round(
-        seen != null && (isWithin(RECENT, seen) || !isBackedUp)
+    return transfer.run(
+        seen != null && (isWithin(RECENT, seen) || !isUsed)
             ? seen
             : host.system().basicInventory());
   }
@@ -425,11 +459,5 @@ final class HostWorker {
   private boolean selectsHost(PolicySettings policy) {
     return policy.enabled()
         && policy.volumes().stream().anyMatch(selector -> selector.host().matches(host.name()));
-  }
-
-  /// Whether any policy copies this host's snapshots.
-  private boolean isCopied() {
-    return state.configuration().get().policies().stream()
-        .anyMatch(policy -> !policy.copies().isEmpty() && selectsHost(policy));
   }
 }

@@ -5,11 +5,13 @@ import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
+import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Function;
@@ -52,17 +54,31 @@ final class InstallationScopedStorageSystem extends ForwardingStorageSystem {
         scoped(diagnosis.inventory()), diagnosis.problems(), diagnosis.exemptions());
   }
 
+  @Override
+  public <T> Optional<T> extension(Class<T> type) {
+    return type == InstallationId.class
+        ? Optional.of(type.cast(installation))
+        : system.extension(type);
+  }
+
+  private boolean isForeign(Volume volume) {
+    return VolumeTags.foreignInstallation(installation.id(), volume.tags())
+        .filter(other ->
+            !installation.isTwin(other) || VolumeTags.copySourceIn(volume.tags()).isPresent())
+        .isPresent();
+  }
+
   private Inventory scoped(Inventory all) {
-    isShared =
-        all.volumes().stream()
-            .anyMatch(volume ->
-                VolumeTags.foreignInstallation(installation.id(), volume.tags()).isPresent());
+    isShared = all.volumes().stream().anyMatch(this::isForeign);
     return new Inventory(
         all.system(),
         all.takenAt(),
         all.pools(),
         all.volumes().stream()
-            .map(volume -> volume.withTags(VolumeTags.scopedTo(installation.id(), volume.tags())))
+            .map(volume ->
+                isForeign(volume)
+                    ? volume.withTags(VolumeTags.scopedTo(installation.id(), volume.tags()))
+                    : volume)
             .toList(),
         all.devices(),
         all.warnings(),

@@ -90,6 +90,11 @@ public final class ProblemStore {
     known.put(new Key(host, code, object), reason);
   }
 
+  /// Whether a problem that this store has reported is still open.
+  public boolean isOpen(String host, ProblemCode code, String object) {
+    return known.containsKey(new Key(host, code, object));
+  }
+
   /// Resolves a problem.
   public void clear(String host, ProblemCode code, String object) {
     if (!known.containsKey(new Key(host, code, object))) {

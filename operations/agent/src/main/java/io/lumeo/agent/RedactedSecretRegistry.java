@@ -51,8 +51,7 @@ public final class RedactedSecretRegistry {
     return Stream.of(
             configuration.database().flatMap(StateDatabaseSettings::password).stream(),
             configuration.policies().stream().map(PolicySettings::ping).flatMap(Optional::stream),
-            configuration.policies().stream()
-                .flatMap(policy -> policy.backups().stream())
+            configuration.allRepositories().stream()
                 .flatMap(backups ->
                     Stream.concat(backups.password().stream(), backups.secretAccessKey().stream())),
             configuration.channels().stream().flatMap(NotificationChannel::secrets))

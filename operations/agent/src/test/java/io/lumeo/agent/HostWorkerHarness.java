@@ -59,7 +59,8 @@ final class HostWorkerHarness {
   List<Exception> round() throws IOException, InterruptedException {
     var failed = new ArrayList<Exception>();
     for (var loop :
-        List.<HostJobLoop.Round>of(work::monitor, work::snapshot, work::maintain, work::copy)) {
+        List.<HostJobLoop.Round>of(
+            work::monitor, work::snapshot, work::maintain, work::cleanUpTransfers)) {
       try {
         loop.perform();
       } catch (StorageSystemException | RuntimeException failure) {

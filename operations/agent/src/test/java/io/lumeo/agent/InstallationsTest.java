@@ -53,7 +53,8 @@ class InstallationsTest {
                 last: %d
           """
               .formatted(kept));
-      installation = InstallationId.open(place.state().database(), new Random(name.hashCode()));
+      installation =
+          InstallationId.open(place.state().database(), own, new Random(name.hashCode()));
       agent = new HostWorkerHarness(place, host, own, new Random(name.hashCode()), installation);
     }
 
@@ -111,12 +112,12 @@ class InstallationsTest {
     InstallationId first;
     var copy = directory.resolve("backup.db");
     try (var database = StateDatabase.open(directory.resolve("state.db"))) {
-      first = InstallationId.open(database, new Random(1));
-      assertThat(InstallationId.open(database, new Random(2))).isEqualTo(first);
+      first = InstallationId.open(database, directory, new Random(1));
+      assertThat(InstallationId.open(database, directory, new Random(2))).isEqualTo(first);
       database.copyTo(copy);
     }
     try (var restored = StateDatabase.open(copy)) {
-      assertThat(InstallationId.in(restored)).contains(first);
+      assertThat(InstallationId.in(restored, directory)).contains(first);
     }
   }
 }

@@ -300,6 +300,12 @@ public final class BuiltInAlertRules {
                   RemedyAction.LIST_AUDIT_LOG.of("policy:{policy}", "backup.verify").readOnly(),
                   manual(
                       "Check the repository's storage, verify all its backups, and forget those that stay damaged."));
+      case BACKUP_OTHER_WRITER ->
+          flag(Metric.BACKUP_OTHER_WRITER, WARNING)
+              .remedies(
+                  RemedyAction.SHOW_POLICY.of("{policy}").readOnly(),
+                  manual(
+                      "If the other installation is gone, adopt its backups; otherwise give one of the two another repository."));
       case BACKUP_HOLDS_FILL_POOL ->
           share(new Gauge(Metric.BACKUP_HOLDS_POOL_USED_RATIO))
               .above(warning(0.80))

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /// Edits a top-level list of named items. An item is edited in the file that defines it; new items
@@ -29,6 +30,12 @@ public record ConfigListEditor(List<ConfigSourceFile> sources, String list, Stri
     }
     var lines = String.join("\n    ", YamlEditor.entries(item));
     return with(new ConfigSourceFile(ownFile(), header() + "\n  - " + lines + "\n"));
+  }
+
+  /// The value of an item's key, with scalars as strings.
+  Optional<Object> get(String name, String key) throws StorageSystemException.NotFound {
+    var location = locate(name);
+    return location.file().get(List.of(list, location.index(), key));
   }
 
   /// Sets keys of an item. A key such as `retention.daily` is nested.
@@ -104,7 +111,7 @@ public record ConfigListEditor(List<ConfigSourceFile> sources, String list, Stri
   }
 
   /// Returns the files in read order, with this one added or replaced.
-  private List<ConfigSourceFile> with(ConfigSourceFile file) {
+  List<ConfigSourceFile> with(ConfigSourceFile file) {
     var all = new ArrayList<>(sources);
     all.replaceAll(source -> source.file().equals(file.file()) ? file : source);
     if (!all.contains(file)) {

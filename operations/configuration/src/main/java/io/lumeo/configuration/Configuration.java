@@ -6,6 +6,7 @@ import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.settings.AlertChannelsConfigSection;
 import io.lumeo.configuration.settings.AlertsConfigSection;
 import io.lumeo.configuration.settings.AuditSettings;
+import io.lumeo.configuration.settings.BackupSettings;
 import io.lumeo.configuration.settings.GrowthSettings;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.MetricsSettings;
@@ -13,6 +14,7 @@ import io.lumeo.configuration.settings.MonitorSettings;
 import io.lumeo.configuration.settings.OverProvisioningSettings;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.ReportSettings;
+import io.lumeo.configuration.settings.RepositorySettings;
 import io.lumeo.configuration.settings.ServerSettings;
 import io.lumeo.configuration.settings.StateDatabaseSettings;
 import io.lumeo.configuration.settings.TrashSettings;
@@ -26,6 +28,7 @@ import io.lumeo.state.StateDatabaseLocation.PostgresDatabase;
 import io.lumeo.state.StateDatabaseLocation.SqliteFile;
 import io.lumeo.storage.StorageSystemException;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -44,6 +47,7 @@ public record Configuration(
     Optional<StateDatabaseSettings> database,
     AuditSettings audit,
     List<HostSettings> hosts,
+    List<RepositorySettings> repositories,
     List<PolicySettings> policies,
     TrashSettings trash,
     List<GrowthSettings> growth,
@@ -75,6 +79,7 @@ public record Configuration(
               "a file containing the database password")
           .section("audit", AuditSettings.SECTION, "in /var/log/lumeo", "audit log settings")
           .list("hosts", HostSettings.SHAPE, "the storage systems to manage")
+          .list("repositories", RepositorySettings.SECTION, "named backup repositories")
           .list("policies", PolicySettings.SECTION, "snapshot policies")
           .section(
               "trash",
@@ -149,6 +154,19 @@ public record Configuration(
         .toList();
   }
 
+  /// The named repositories, followed by those that only a policy defines. Two policies may use one
+  /// name for different addresses.
+  public List<RepositorySettings> allRepositories() {
+    var all = new LinkedHashMap<List<String>, RepositorySettings>();
+    Stream.concat(
+            repositories.stream(),
+            policies.stream()
+                .flatMap(policy -> policy.backups().stream())
+                .map(BackupSettings::repository))
+        .forEach(one -> all.putIfAbsent(List.of(one.name(), one.address()), one));
+    return List.copyOf(all.values());
+  }
+
   /// Returns the policy with this id.
   ///
   /// @throws StorageSystemException.NotFound if it does not exist; the message lists the configured
@@ -201,11 +219,21 @@ public record Configuration(
         .orElseGet(() -> new SqliteFile(sqlite));
   }
 
-  /// Copies the global over-provisioning limits into each policy.
+  /// Copies the global over-provisioning limits and the named repositories into each policy.
   private static List<PolicySettings> policiesOf(ConfigValues values) {
     var limits = values.get("overProvisioning", OverProvisioningSettings.class);
+    var repositories = values.list("repositories", RepositorySettings.class);
     return values.list("policies", PolicySettings.class).stream()
-        .map(policy -> JsonRecordMapper.with(policy, "overProvisioning", limits))
+        .map(policy ->
+            JsonRecordMapper.with(
+                policy,
+                Map.of(
+                    "overProvisioning",
+                    limits,
+                    "backups",
+                    policy.backups().stream()
+                        .map(backups -> backups.resolve(repositories))
+                        .toList())))
         .toList();
   }
 }

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// @param schedule a cron expression, or `@hourly`, `@daily`, `@weekly`
 /// @param keep the number of latest snapshots to keep; replaces the per-period counts
 /// @param retention values by their keys under `retention:`, such as `daily`
+/// @param backups the names of repositories to back up to, in addition to the present ones
 public record PolicyChange(
     List<VolumeSelector> volumes,
     @Nullable String schedule,
@@ -19,7 +20,19 @@ public record PolicyChange(
     @Nullable String title,
     @Nullable Integer keep,
     Map<String, Object> retention,
-    @Nullable Boolean paused) {
+    @Nullable Boolean paused,
+    List<String> backups) {
+  /// A change that adds no backups.
+  public PolicyChange(
+      List<VolumeSelector> volumes,
+      @Nullable String schedule,
+      @Nullable String zone,
+      @Nullable String title,
+      @Nullable Integer keep,
+      Map<String, Object> retention,
+      @Nullable Boolean paused) {
+    this(volumes, schedule, zone, title, keep, retention, paused, List.of());
+  }
 
   public static PolicyChange pause(boolean paused) {
     return new PolicyChange(List.of(), null, null, null, null, Map.of(), paused);

@@ -5,12 +5,14 @@ import io.lumeo.configuration.settings.MigrationSettings;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.RetentionConfigSection;
 import io.lumeo.configuration.settings.VolumeSelector;
+import io.lumeo.configuration.syntax.ConfigErrorText;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.time.ZoneId;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -121,6 +123,9 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
     if (!retention.isEmpty()) {
       policy.put("retention", retention);
     }
+    if (!requested.backups().isEmpty()) {
+      policy.put("backups", backups(requested.backups(), List.of()));
+    }
     return policies().add(policy);
   }
 
@@ -173,6 +178,15 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
     var retention = retention(requested.keep(), requested, policy.retention());
     var keys = settings(requested);
     retention.forEach((key, value) -> keys.put("retention." + key, value));
+    if (!requested.backups().isEmpty()) {
+      keys.put(
+          "backups",
+          backups(
+              requested.backups(),
+              policies().get(id, "backups").orElse(null) instanceof List<?> present
+                  ? present
+                  : List.of()));
+    }
     return policies().set(id, keys);
   }
 
@@ -194,6 +208,25 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
   ///   safely
   public List<ConfigSourceFile> forceRemove(String id) throws StorageSystemException {
     return policies().remove(configuration.policy(id).id());
+  }
+
+  private List<Object> backups(List<String> names, List<?> present)
+      throws StorageSystemException.NotFound {
+    var all = new ArrayList<Object>(present);
+    for (var name : names) {
+      if (configuration.repositories().stream().noneMatch(named -> named.name().equals(name))) {
+        throw new StorageSystemException.NotFound(
+            "no repository is named '%s'".formatted(ConfigErrorText.sanitize(name)),
+            RemedyAction.ADD_REPOSITORY
+                .of()
+                .withInstruction("add it with '{command} NAME ADDRESS'"));
+      }
+      if (all.stream()
+          .noneMatch(item -> item instanceof Map<?, ?> keys && name.equals(keys.get("name")))) {
+        all.add(Map.of("name", name));
+      }
+    }
+    return all;
   }
 
   private Optional<PolicySettings> find(String id) {

@@ -7,6 +7,7 @@ import io.lumeo.agent.change.ChangeService;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.SecretReader;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.service.config.ConfigurationStore;
 import io.lumeo.state.StateDatabase;
@@ -16,6 +17,7 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -94,6 +96,22 @@ public interface ServiceContext {
   ///
   /// @throws IOException if the configuration is unreadable or invalid
   ConfigurationStore configurationStore(String system) throws IOException;
+
+  /// The configuration that covers a system, if any does. The system need not exist.
+  ///
+  /// @throws StorageSystemException if the system is invalid
+  /// @throws IOException if the configuration is unreadable or invalid
+  Optional<Configuration> findConfiguration(String system)
+      throws StorageSystemException, IOException;
+
+  /// The state directory of a system, with or without a configuration. It need not exist.
+  ///
+  /// @throws StorageSystemException if the system is invalid
+  /// @throws IOException if the configuration is unreadable or invalid
+  Path stateDirectory(String system) throws StorageSystemException, IOException;
+
+  /// Reads the secrets that a configuration names.
+  SecretReader secrets();
 
   /// Runs a query on the state database.
   ///

@@ -11,6 +11,7 @@ import io.lumeo.storage.StorageSystemException.NotFound;
 import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.naming.Timeline;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.IncompleteCopyValidator;
@@ -519,7 +520,7 @@ public final class SnapshotCopier {
     for (var other : sourceInventory.volumes()) {
       if (other.tags().contains(tag)
           && originOf(other).equals(originOf(copied))
-          && takenAt(other).isBefore(takenAt(copied))) {
+          && Timeline.isOlder(other, copied)) {
         changeHold(
             other, new Change.SetTags(other.uuid(), new TreeSet<>(), new TreeSet<>(List.of(tag))));
       }

@@ -4,24 +4,22 @@ import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.CliConfigurationOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cli.OutputOption;
 import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.copies.backup.VolumeBackup;
 import io.lumeo.copies.objects.ObjectLockRequest;
 import io.lumeo.copies.restic.RepositoryChecker.DataSample;
 import io.lumeo.service.backup.BackupAccessService;
 import io.lumeo.service.backup.BackupService;
+import io.lumeo.service.backup.BackupView;
 import io.lumeo.service.backup.RepositoryOptions;
-import io.lumeo.service.backup.RepositoryService;
-import io.lumeo.service.local.LocalServiceContext;
-import io.lumeo.service.local.StorageSystemSelector;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Objects;
@@ -39,25 +37,28 @@ import picocli.CommandLine.TypeConversionException;
     synopsisSubcommandLabel = "COMMAND",
     footer = {
       "",
-      "The password comes from --password-file, --password-command, or restic's variables RESTIC_PASSWORD_FILE, RESTIC_PASSWORD_COMMAND and RESTIC_PASSWORD. If you lose it, the backups are lost. S3 credentials come from the standard AWS settings, such as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."
+      "A named repository has its password and credentials stored. Otherwise the password comes from --password-file, --password-command, or restic's variables RESTIC_PASSWORD_FILE, RESTIC_PASSWORD_COMMAND and RESTIC_PASSWORD. If you lose it, the backups are lost. S3 credentials come from the standard AWS settings, such as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."
     })
 final class BackupCommands {
-  private static final String REPOSITORY =
-      "A directory, s3://BUCKET/PREFIX or s3:https://HOST/BUCKET/PREFIX.";
+  static final String REPOSITORY =
+      "A name from 'lumeo backup repository add', a directory, s3://BUCKET/PREFIX or s3:https://HOST/BUCKET/PREFIX.";
   private static final String BACKUP = "VOLUME@SNAPSHOT, VOLUME@latest, or a backup ID.";
   private static final String UPLOAD_LIMIT = "Upload at most SIZE per second.";
   private static final String CACHE_SIZE =
       "Size of the cache in the temporary directory (default: 1G).";
 
-  private static final List<Column<VolumeBackup>> COLUMNS =
+  private static final List<Column<BackupView>> COLUMNS =
       List.of(
-          Column.text("BACKUP", VolumeBackup::name),
-          Column.text("ID", VolumeBackup::shortId),
+          Column.text("BACKUP", BackupView::name),
+          Column.text("ID", BackupView::shortId),
           Column.text("TAKEN", backup -> backup.takenAt().truncatedTo(ChronoUnit.SECONDS)),
           Column.number("SIZE", backup -> HumanFormat.bytes(backup.sizeBytes())),
           Column.number("DATA", backup -> HumanFormat.bytes(backup.dataBytes())),
-          Column.text("HOST", VolumeBackup::host),
-          Column.text("POLICY", VolumeBackup::policy));
+          Column.text("HOST", BackupView::host),
+          Column.text("POLICY", BackupView::policy),
+          Column.text("VERIFIED", BackupCommands::verification),
+          Column.text("WRITER", BackupView::writer).ifWide(),
+          Column.text("OWNED", (BackupView backup) -> backup.owned() ? "yes" : "no").ifWide());
 
   private final CliSession session;
 
@@ -91,18 +92,17 @@ final class BackupCommands {
     }
   }
 
-  /// The result of creating a repository.
-  record CreatedRepository(String repository) {}
+  /// The result of creating or trusting a repository.
+  record RepositoryAddress(String repository) {}
 
   @Command(name = "init", description = "Create an empty repository.")
   void init(
       @Parameters(paramLabel = "REPOSITORY", description = REPOSITORY) String repository,
       @Mixin PasswordOptions password,
-      @Mixin OutputOption output)
-      throws StorageSystemException {
-    var name =
-        new RepositoryService(context(output), password.repository(repository, null)).create();
-    output.to(session.console()).document(new CreatedRepository(name), () -> {});
+      @Mixin CliConfigurationOptions options)
+      throws StorageSystemException, IOException {
+    var name = backups(options).initialize(password.repository(repository, null));
+    session.printer(options).document(new RepositoryAddress(name), () -> {});
   }
 
   @Command(
@@ -110,7 +110,7 @@ final class BackupCommands {
       description = "Back up a snapshot, or a new snapshot of a volume.",
       footer = {
         "",
-        "The repository is created if needed. While an earlier snapshot that was backed up still exists, only the changes are read. Repeat the command to resume an interrupted backup."
+        "The first backup creates the repository. The snapshot taken of a volume replaces that of its previous backup. While an earlier snapshot that was backed up still exists, only the changes are read. Repeat the command to resume an interrupted backup."
       })
   int create(
       @Parameters(
@@ -142,18 +142,19 @@ final class BackupCommands {
             : ObjectLockRequest.of(lockMode, session.environment().time().instant(), lockFor);
     return session.print(
         options,
-        new BackupService(session.context(options), password.repository(repository, uploadLimit))
-            .create(address, retention));
+        backups(options)
+            .create(password.repository(repository, uploadLimit), address, retention)
+            .results());
   }
 
   @Command(name = "list", description = "List backups, oldest first.")
   int list(
       @Parameters(paramLabel = "REPOSITORY", description = REPOSITORY) String repository,
       @Mixin PasswordOptions.ReadOptions access,
-      @Mixin OutputOption output)
-      throws StorageSystemException {
-    var listing = new RepositoryService(context(output), access.repository(repository)).list();
-    output.to(session.console()).list(listing.backups(), COLUMNS);
+      @Mixin CliConfigurationOptions options)
+      throws StorageSystemException, IOException {
+    var listing = backups(options).list(access.repository(repository));
+    session.printer(options).list(listing.backups(), COLUMNS);
     listing.unreadable().values().forEach(session.console()::warn);
     return (listing.unreadable().isEmpty() ? ExitCode.OK : ExitCode.DAMAGED).code();
   }
@@ -181,12 +182,15 @@ final class BackupCommands {
               description = "Read only the Nth of M parts of the data.")
           DataSample sample,
       @Mixin PasswordOptions.ReadOptions access,
-      @Mixin OutputOption output)
-      throws StorageSystemException {
+      @Mixin CliConfigurationOptions options)
+      throws StorageSystemException, IOException {
     var report =
-        new RepositoryService(context(output), access.repository(repository))
-            .verify(Objects.requireNonNullElse(names, List.of()), sample);
-    var printer = output.to(session.console());
+        backups(options)
+            .verify(
+                access.repository(repository),
+                Objects.requireNonNullElse(names, List.of()),
+                sample);
+    var printer = session.printer(options);
     int affected = report.affectedIds().size();
     printer.document(
         report,
@@ -197,51 +201,6 @@ final class BackupCommands {
                   .formatted(report.verified(), affected, HumanFormat.bytes(report.readBytes())));
         });
     return (report.damage().isEmpty() ? ExitCode.OK : ExitCode.DAMAGED).code();
-  }
-
-  @Command(
-      name = "restore",
-      description = "Restore a backup as a snapshot, and create a volume from it.",
-      footer = {
-        "",
-        "Only the data that differs from the pool's closest snapshot of the volume is downloaded. Nothing is overwritten. Repeat the command to resume an interrupted restore."
-      })
-  int restore(
-      @Parameters(index = "0", paramLabel = "REPOSITORY", description = REPOSITORY)
-          String repository,
-      @Parameters(index = "1", paramLabel = "BACKUP", description = BACKUP) String name,
-      @Parameters(
-              index = "2",
-              arity = "0..1",
-              paramLabel = "TARGET",
-              description =
-                  "A directory (a pool is created if needed), a configured system, or HOST:[GROUP/POOL] (default: the default system).")
-          @Nullable String target,
-      @Option(
-              names = "--to",
-              paramLabel = "NAME",
-              description = "Name of the new volume (default: its original name, if that is free).")
-          @Nullable String volume,
-      @Mixin PasswordOptions.ReadOptions access,
-      @Mixin TransferOptions options)
-      throws StorageSystemException, IOException {
-    var report =
-        new BackupService(session.context(options), access.repository(repository))
-            .restore(name, target, volume);
-    int code = session.print(options, report.results());
-    if (report.snapshot() != null && options.output().isHumanReadable()) {
-      var printer = session.printer(options);
-      var restore = "lumeo snapshot restore " + report.snapshot().quoted();
-      printer.document(
-          report,
-          () ->
-              printer.steps(
-                  "The volume's name is in use, so no volume was created. Next:",
-                  List.of(
-                      restore + " --to NAME # as a new volume",
-                      restore + " --in-place # over the present content")));
-    }
-    return code;
   }
 
   @Command(
@@ -261,9 +220,10 @@ final class BackupCommands {
           @Nullable Integer partition,
       @Option(names = "--cache-size", paramLabel = "SIZE", description = CACHE_SIZE)
           @Nullable ByteSize cacheSize,
-      @Mixin PasswordOptions.ReadOptions access)
+      @Mixin PasswordOptions.ReadOptions access,
+      @Mixin CliConfigurationOptions options)
       throws StorageSystemException, IOException {
-    access(access.repository(repository), cacheSize)
+    access(options, access.repository(repository), cacheSize)
         .mount(
             name,
             mountPoint,
@@ -296,9 +256,10 @@ final class BackupCommands {
           boolean writable,
       @Option(names = "--cache-size", paramLabel = "SIZE", description = CACHE_SIZE)
           @Nullable ByteSize cacheSize,
-      @Mixin PasswordOptions.ReadOptions access)
+      @Mixin PasswordOptions.ReadOptions access,
+      @Mixin CliConfigurationOptions options)
       throws StorageSystemException, IOException {
-    access(access.repository(repository), cacheSize)
+    access(options, access.repository(repository), cacheSize)
         .export(name, socket, writable, address -> session.console().print(address + "\n"));
   }
 
@@ -316,8 +277,8 @@ final class BackupCommands {
       @Mixin ModifyOptions options)
       throws StorageSystemException, IOException {
     var forgotten =
-        new RepositoryService(session.context(options, yes), password.repository(repository, null))
-            .forget(names);
+        new BackupService(session.context(options, yes))
+            .forget(password.repository(repository, null), names);
     var what = String.join(", ", forgotten);
     return session.finish(
         options,
@@ -334,10 +295,7 @@ final class BackupCommands {
       @Mixin PasswordOptions password,
       @Mixin ModifyOptions options)
       throws StorageSystemException, IOException {
-    var result =
-        new RepositoryService(
-                session.context(options), password.repository(repository, uploadLimit))
-            .prune();
+    var result = backups(options).prune(password.repository(repository, uploadLimit));
     var freed = HumanFormat.bytes(result.freedBytes());
     var copied = HumanFormat.bytes(result.copiedBytes());
     return session.finish(
@@ -347,15 +305,26 @@ final class BackupCommands {
         result);
   }
 
-  private BackupAccessService access(RepositoryOptions repository, @Nullable ByteSize cacheSize) {
+  private BackupAccessService access(
+      CliConfigurationOptions options, RepositoryOptions repository, @Nullable ByteSize cacheSize) {
     return new BackupAccessService(
-        context(new OutputOption()),
+        session.context(options),
         repository,
         cacheSize == null ? BackupAccessService.DEFAULT_CACHE_BYTES : cacheSize.bytes());
   }
 
-  private LocalServiceContext context(OutputOption output) {
-    return session.context(StorageSystemSelector.DEFAULT, output, false, false);
+  private BackupService backups(CliConfigurationOptions options) {
+    return new BackupService(session.context(options));
+  }
+
+  private static String verification(BackupView backup) {
+    var last = backup.verification();
+    if (last == null) {
+      return "-";
+    }
+    return last.damaged()
+        ? "DAMAGED"
+        : LocalDate.ofInstant(last.at(), ZoneOffset.UTC) + (last.complete() ? "" : " (sample)");
   }
 
   /// Parses `3/20`.

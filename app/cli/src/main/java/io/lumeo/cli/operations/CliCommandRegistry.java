@@ -105,6 +105,14 @@ public final class CliCommandRegistry {
             "Back up volumes to an encrypted repository, and restore them.",
             () -> new BackupCommands(session)),
         new SubcommandDefinition(
+            "backup restore",
+            "Restore a volume, a file, or a whole machine.",
+            () -> new BackupRestoreCommand(session)),
+        new SubcommandDefinition(
+            "backup repository",
+            "Name repositories and store their passwords.",
+            () -> new RepositoryCommands(session)),
+        new SubcommandDefinition(
             "snapshot diff",
             "List the files that differ between two snapshots or backups.",
             () -> new SnapshotDiffCommand(session)),

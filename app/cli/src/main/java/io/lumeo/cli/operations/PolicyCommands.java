@@ -84,6 +84,7 @@ record PolicyCommands(CliSession session) {
         && settings.schedule() == null
         && settings.zone() == null
         && settings.keep() == null
+        && settings.backups().isEmpty()
         && settings.retention().isEmpty()) {
       throw new StorageException.InvalidArgument(
           "specify a setting to change, such as --daily or --keep 48");
@@ -155,7 +156,7 @@ record PolicyCommands(CliSession session) {
       name = "run",
       description = {
         "Run a policy now.",
-        "This runs its hooks, takes its snapshots and applies its retention."
+        "This runs its hooks, takes its snapshots, applies its retention and creates its backups."
       })
   int run(
       @Mixin ManualJobOptions options,
@@ -169,6 +170,30 @@ record PolicyCommands(CliSession session) {
               .formatted(id, id));
     }
     return exitCode;
+  }
+
+  @Command(
+      name = "adopt",
+      description = "Take over the backups and copies of a lost or moved machine.",
+      footer = {
+        "",
+        "Retention deletes only what this installation wrote. Use this command when the installation that it was copied or recovered from is gone."
+      })
+  int adopt(
+      @Mixin BackupCommands.ModifyOptions options,
+      @Parameters(paramLabel = "POLICY", description = "Policy ID.") String id,
+      @Option(
+              names = {"-y", "--yes"},
+              description = "Do not ask for confirmation.")
+          boolean yes)
+      throws StorageSystemException, IOException {
+    var adopted = new PolicyRunService(session.context(options, yes)).adopt(id);
+    int count = adopted.stream().mapToInt(PolicyRunService.Adoption::count).sum();
+    return session.finish(
+        options,
+        "adopt %d backups and copies".formatted(count),
+        "backups and copies adopted: " + count,
+        adopted);
   }
 
   /// The structured output of an edit.

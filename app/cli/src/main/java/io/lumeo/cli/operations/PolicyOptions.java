@@ -2,6 +2,7 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.PolicyChange;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -47,6 +48,13 @@ final class PolicyOptions extends ConfigEditOptions {
           "Expire the snapshots of deleted volumes at this age, such as 30d (initially never).")
   private @Nullable String expireDeleted;
 
+  @Option(
+      names = "--backup",
+      paramLabel = "NAME",
+      description =
+          "Back up each snapshot to a repository from 'lumeo backup repository add', which keeps 7 daily, 4 weekly and 12 monthly backups.")
+  private List<String> backups = new ArrayList<>();
+
   PolicyChange change() throws StorageException {
     var schedules =
         Stream.of(
@@ -70,6 +78,7 @@ final class PolicyOptions extends ConfigEditOptions {
         null,
         keep,
         expireDeleted == null ? Map.of() : Map.of("deletedVolumes", expireDeleted),
-        null);
+        null,
+        backups);
   }
 }

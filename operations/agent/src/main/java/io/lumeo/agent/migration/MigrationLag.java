@@ -6,8 +6,8 @@ import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.Timeline;
 import java.time.Instant;
-import java.util.Comparator;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -29,8 +29,11 @@ public record MigrationLag(
     var there = SnapshotCopyTarget.on(target, migration.copies().pool());
     var policy = ResolvedPolicy.of(migration.policy());
     var newest =
-        ReplicationBacklog.policySnapshots(policy, here).stream()
-            .max(Comparator.comparing(SnapshotCopier::takenAt));
+        Timeline.ofSnapshots(ReplicationBacklog.policySnapshots(policy, here))
+            .oldestFirst()
+            .reversed()
+            .stream()
+            .findFirst();
     var copier =
         new SnapshotCopier(
             source.system(),

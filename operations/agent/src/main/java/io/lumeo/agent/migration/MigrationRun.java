@@ -24,6 +24,7 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.NotFound;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.Timeline;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
@@ -246,9 +247,9 @@ public record MigrationRun(
 
   /// The policy's, the oldest first.
   private List<Volume> snapshots(Inventory here) {
-    return ReplicationBacklog.policySnapshots(ResolvedPolicy.of(migration.policy()), here).stream()
-        .sorted(Comparator.comparing(SnapshotCopier::takenAt))
-        .toList();
+    return Timeline.ofSnapshots(
+            ReplicationBacklog.policySnapshots(ResolvedPolicy.of(migration.policy()), here))
+        .oldestFirst();
   }
 
   static SortedSet<String> userTags(Volume volume) {

@@ -15,19 +15,20 @@ import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.Timeline;
 import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Converts the state of one policy's backups of one host to alert observations.
@@ -47,6 +48,7 @@ record BackupMetrics(
     var samples = new ArrayList<MetricSample>();
     samples.add(flag(Metric.BACKUP_FAILED, ProblemCode.BACKUP_FAILED));
     samples.add(flag(Metric.BACKUP_VERIFICATION_FAILED, ProblemCode.BACKUP_VERIFICATION_FAILED));
+    samples.add(flag(Metric.BACKUP_OTHER_WRITER, ProblemCode.BACKUP_OTHER_WRITER));
     if (inventory != null) {
       backedUpTo(inventory, now).ifPresent(samples::add);
       samples.add(heldPoolUsage(inventory, now));
@@ -69,7 +71,7 @@ record BackupMetrics(
     var volumes = ResolvedPolicy.of(policy).volumes(host, inventory);
     var overdue =
         volumes.stream()
-            .filter(volume -> protectedUntil(volume).plus(settings.maximumAge()).isBefore(now))
+            .filter(volume -> protectedUntil(volume, now).plus(settings.maximumAge()).isBefore(now))
             .limit(MAX_NAMES)
             .map(volume ->
                 inventory.displayNameOf(volume)
@@ -78,7 +80,7 @@ record BackupMetrics(
                         .orElse(" has no backup"))
             .collect(Collectors.joining("; "));
     return volumes.stream()
-        .map(this::protectedUntil)
+        .map(volume -> protectedUntil(volume, now))
         .min(Comparator.naturalOrder())
         .map(oldest ->
             Metric.BACKED_UP_TO_TIMESTAMP_SECONDS
@@ -87,11 +89,15 @@ record BackupMetrics(
   }
 
   /// A volume without a backup counts from when it could first have had one.
-  private Instant protectedUntil(Volume volume) {
+  private Instant protectedUntil(Volume volume, Instant now) {
+    Predicate<Instant> isPlausible = time -> !Timeline.isInFuture(time, now);
     return VolumeTags.lastBackupIn(volume.tags(), settings.id())
-        .orElse(
-            Collections.max(
-                List.of(begunAt, Objects.requireNonNullElse(volume.createdAt(), begunAt))));
+        .filter(isPlausible)
+        .or(() ->
+            Stream.concat(Stream.of(begunAt), Stream.ofNullable(volume.createdAt()))
+                .filter(isPlausible)
+                .max(Comparator.naturalOrder()))
+        .orElse(Instant.EPOCH);
   }
 
   /// The usage of the fullest pool with a snapshot that only this destination's holds keep.

@@ -19,6 +19,7 @@ import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.Timeline;
 import io.lumeo.storage.naming.VolumeTags;
 import java.time.Duration;
 import java.time.Instant;
@@ -118,6 +119,7 @@ record PolicyMetrics(JobRunHistory runs, List<PolicySettings> policies) {
     return snapshots(ofCopies.id(), inventory)
         .map(Volume::createdAt)
         .flatMap(Stream::ofNullable)
+        .filter(created -> !Timeline.isInFuture(created, now))
         .max(Comparator.naturalOrder())
         .map(newest ->
             new PolicyState(

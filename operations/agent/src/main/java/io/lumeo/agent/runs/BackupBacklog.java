@@ -14,6 +14,7 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Cancelled;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.Timeline;
 import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
 import java.time.Instant;
@@ -22,6 +23,8 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -40,7 +43,7 @@ record BackupBacklog(BackupDestination destination) {
     // A snapshot that is not due yet must not displace one that is.
     for (var group :
         held(inventory, settings().id()).collect(Collectors.partitioningBy(this::isDue)).values()) {
-      waiting.addAll(releaseUnwanted(group, List.of()));
+      waiting.addAll(releaseUnwanted(inventory, group, List.of()));
     }
     var needed = VolumeSelection.uuids(destination.volumes(inventory));
     waiting.forEach(snapshot -> needed.add(SnapshotCopier.originOf(snapshot)));
@@ -60,6 +63,7 @@ record BackupBacklog(BackupDestination destination) {
     var scheduledAt = run == null ? SnapshotCopier.takenAt(snapshot) : run.scheduledAt();
     return settings()
         .schedule()
+        .filter(_ -> !Timeline.isInFuture(scheduledAt, destination.context().now()))
         .map(schedule ->
             CronSchedule.parse(schedule, settings().id())
                 .next(scheduledAt.minusSeconds(1), settings().retention().zone()))
@@ -72,31 +76,47 @@ record BackupBacklog(BackupDestination destination) {
 
   /// Backs up snapshots. One that fails does not keep the others from being tried.
   ///
+  /// @param onDone receives each snapshot's name and a summary
   /// @throws StorageSystemException the first failure
-  void backUp(List<Volume> due) throws StorageSystemException, IOException {
-    var volumes = due.stream().map(SnapshotCopier::originOf).collect(Collectors.toSet());
+  void backUp(Inventory inventory, List<Volume> due, BiConsumer<String, String> onDone)
+      throws StorageSystemException, IOException {
+    var histories =
+        due.stream()
+            .map(snapshot -> VolumeBackup.historyOf(inventory, snapshot))
+            .collect(Collectors.toSet());
     var failures = new ArrayList<StorageSystemException>();
-    for (var snapshot : releaseUnwanted(due, destination.backupsOf(volumes))) {
+    for (var snapshot : releaseUnwanted(inventory, due, expirable(histories))) {
       try {
-        backUp(snapshot.uuid());
+        backUp(snapshot.uuid(), onDone);
       } catch (Cancelled | StorageSystemException.Unreachable stop) {
         throw stop;
       } catch (StorageSystemException failure) {
         failures.add(failure);
       }
     }
-    expire(destination.backupsOf(volumes));
+    expire(expirable(histories));
     if (!failures.isEmpty()) {
       throw failures.getFirst();
     }
   }
 
-  private void backUp(String uuid) throws StorageSystemException, IOException {
+  /// A damaged backup must not take the place of a good one, so it stays until it is repaired or
+  /// forgotten.
+  private List<VolumeBackup> expirable(Set<String> histories) throws StorageSystemException {
+    var catalog = BackupDestination.catalog(destination.context()).read();
+    return destination.backups(backup ->
+        histories.contains(backup.history())
+            && catalog.owns(backup.version())
+            && !catalog.isDamaged(backup.id()));
+  }
+
+  private void backUp(String uuid, BiConsumer<String, String> onDone)
+      throws StorageSystemException, IOException {
     var context = destination.context();
     var inventory = context.system().basicInventory();
     var snapshot = inventory.volume(uuid).orElse(null);
-    if (snapshot == null) {
-      return; // an administrator has released and deleted it
+    if (snapshot == null || !snapshot.tags().contains(VolumeTags.hold(settings().id()))) {
+      return; // another process has backed it up, or an administrator has released it
     }
     var retention =
         settings()
@@ -116,11 +136,13 @@ record BackupBacklog(BackupDestination destination) {
                 context.host(),
                 inventory,
                 snapshot,
-                destination.repository(),
+                destination.session(),
                 options,
                 destination.progress());
-    destination.run().recordNewBackup(context.host(), done.backup());
+    destination.reconcile();
     moveBase(inventory, snapshot);
+    onDone.accept(
+        inventory.displayNameOf(snapshot), BackupRun.summarize(destination.repository(), done));
   }
 
   /// The snapshot's own hold goes last, so that an interruption repeats these steps.
@@ -130,7 +152,7 @@ record BackupBacklog(BackupDestination destination) {
     for (var other : held(inventory, settings().baseHold()).toList()) {
       if (!other.equals(snapshot)
           && SnapshotCopier.originOf(other).equals(SnapshotCopier.originOf(snapshot))) {
-        if (SnapshotCopier.takenAt(other).isAfter(SnapshotCopier.takenAt(snapshot))) {
+        if (Timeline.isOlder(snapshot, other)) {
           isLatest = false;
         } else {
           destination.changeHolds(other, List.of(), base);
@@ -141,19 +163,23 @@ record BackupBacklog(BackupDestination destination) {
   }
 
   /// Returns the others. A snapshot that has a backup is uploaded again, which repairs that.
-  private List<Volume> releaseUnwanted(List<Volume> snapshots, List<VolumeBackup> backups)
+  private List<Volume> releaseUnwanted(
+      Inventory inventory, List<Volume> snapshots, List<VolumeBackup> backups)
       throws StorageSystemException {
     var candidates = new HashMap<String, RetentionCandidate>();
     backups.forEach(backup ->
         candidates.put(
             backup.snapshotUuid(),
-            candidate(backup.snapshotUuid(), backup.volumeUuid(), backup.takenAt())));
+            candidate(backup.snapshotUuid(), backup.history(), backup.takenAt())));
     snapshots.stream()
         .filter(Volume::readOnly)
         .forEach(one ->
             candidates.put(
                 one.uuid(),
-                candidate(one.uuid(), SnapshotCopier.originOf(one), SnapshotCopier.takenAt(one))));
+                candidate(
+                    one.uuid(),
+                    VolumeBackup.historyOf(inventory, one),
+                    SnapshotCopier.takenAt(one))));
     var kept =
         plan(candidates.values()).kept().stream()
             .map(RetentionCandidate::uuid)
@@ -173,7 +199,7 @@ record BackupBacklog(BackupDestination destination) {
     var deletions =
         plan(
                 backups.stream()
-                    .map(backup -> candidate(backup.id(), backup.volumeUuid(), backup.takenAt()))
+                    .map(backup -> candidate(backup.id(), backup.history(), backup.takenAt()))
                     .toList())
             .deletions()
             .stream()
@@ -196,7 +222,11 @@ record BackupBacklog(BackupDestination destination) {
               settings().id(),
               title,
               () -> {
-                repository.forget(expired.stream().map(VolumeBackup::resticId).toList());
+                destination
+                    .session()
+                    .forget(
+                        expired.stream().map(VolumeBackup::resticId).collect(Collectors.toSet()),
+                        expired);
                 return title;
               },
               Function.identity());

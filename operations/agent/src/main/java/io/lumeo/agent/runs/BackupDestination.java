@@ -1,27 +1,22 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.JobRunContext;
+import io.lumeo.agent.backup.LastBackupRecorder;
+import io.lumeo.agent.backup.RepositorySession;
+import io.lumeo.agent.backup.UnownedBackups;
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.process.ThreadLivenessTracker;
-import io.lumeo.alerts.channel.SecretSource;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.settings.BackupSettings;
-import io.lumeo.configuration.settings.PolicySettings;
-import io.lumeo.copies.backup.BackupListing;
+import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.copies.backup.VolumeBackup;
-import io.lumeo.copies.objects.ObjectStore;
-import io.lumeo.copies.objects.ObjectStores;
-import io.lumeo.copies.objects.RateLimiter;
-import io.lumeo.copies.restic.RepositoryPassword;
 import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.Denied;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import java.io.IOException;
-import java.util.HashMap;
+import io.lumeo.storage.plan.PoolLockManager;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -36,10 +31,15 @@ final class BackupDestination implements AutoCloseable {
   private final JobRunContext context;
   private final ResolvedPolicy policy;
   private final BackupSettings settings;
-  private @Nullable ObjectStore store;
-  private @Nullable ResticRepository repository;
+  private final ProgressMonitor listener;
+  private @Nullable RepositorySession session;
 
-  BackupDestination(JobRunContext context, ResolvedPolicy policy, BackupSettings settings) {
+  BackupDestination(
+      JobRunContext context,
+      ResolvedPolicy policy,
+      BackupSettings settings,
+      ProgressMonitor listener) {
+    this.listener = listener;
     this.context = context;
     this.policy = policy;
     this.settings = settings;
@@ -65,46 +65,74 @@ final class BackupDestination implements AutoCloseable {
             "schedule",
             "policy %s backs up to %s".formatted(policy.id(), settings.name()));
     return new BackupRun(
-        new SnapshotCopyRun(context.state().changes(), context.state().recorder(), author));
+        new SnapshotCopyRun(context.state().changes(), context.state().recorder(), author),
+        Optional.of(context.configuration()));
   }
 
-  /// Never creates it: an empty directory may be a disk that is not mounted.
-  ResticRepository repository() throws StorageSystemException {
-    if (repository == null) {
-      var secrets = context.state().secrets();
-      var variables = new HashMap<String, String>();
-      settings.region().ifPresent(region -> variables.put("AWS_REGION", region));
-      if (settings.accessKeyId().isPresent()) {
-        variables.put("AWS_ACCESS_KEY_ID", settings.accessKeyId().get());
-        variables.put("AWS_SECRET_ACCESS_KEY", read(settings.secretAccessKey().orElseThrow()));
-      }
-      var password =
-          settings.password().isPresent()
-              ? read(settings.password().get())
-              : RepositoryPassword.read(null, null, secrets::variable);
-      close();
-      store =
-          ObjectStores.open(
+  static BackupCatalog catalog(JobRunContext context) {
+    return new BackupCatalog(
+        context.configuration().state(),
+        warning ->
+            System.getLogger(BackupDestination.class.getName())
+                .log(System.Logger.Level.WARNING, warning));
+  }
+
+  /// Never creates the repository: an empty directory may be a disk that is not mounted.
+  RepositorySession session() throws StorageSystemException {
+    if (session == null) {
+      session =
+          new RepositorySession(
               settings.repository(),
-              name -> Optional.ofNullable(variables.get(name)).or(() -> secrets.variable(name)),
-              settings.uploadLimit().isPresent()
-                  ? RateLimiter.of(settings.uploadLimit().get())
-                  : RateLimiter.unlimited());
-      repository = ResticRepository.open(store, password, context.state().time());
+              false,
+              context.state().secrets(),
+              catalog(context),
+              context.state().time());
     }
-    return repository;
+    session.requireExpected();
+    return session;
   }
 
-  /// This policy's backups of these volumes, oldest first.
-  List<VolumeBackup> backupsOf(Set<String> volumes) throws StorageSystemException {
-    return backups(backup -> volumes.contains(backup.volumeUuid()));
+  ResticRepository repository() throws StorageSystemException {
+    return session().repository();
   }
 
+  /// Excludes the agent and a manual run from each other; empty if the other one is uploading.
+  Optional<PoolLockManager.HeldLock> tryLock() throws StorageSystemException {
+    return new PoolLockManager(context.configuration().state())
+        .tryAcquire(
+            "backup-%s-%s".formatted(context.name(), settings.id()),
+            "the backups " + settings.id());
+  }
+
+  /// Updates the volumes' tags from the repository.
+  ///
+  /// @return a warning if another installation has backed up the same volumes
+  Optional<String> reconcile() throws StorageSystemException {
+    var open = session();
+    var listing = open.list();
+    new LastBackupRecorder(context.host(), run().audit().applier()).update(open, listing);
+    return UnownedBackups.find(
+            policy.id(),
+            settings,
+            volumes(context.system().basicInventory()),
+            listing,
+            open.catalog().read())
+        .warning();
+  }
+
+  /// The backups of this policy that this installation wrote, adopted or inherited.
   List<VolumeBackup> backups(Predicate<VolumeBackup> filter) throws StorageSystemException {
-    return BackupListing.read(repository()).backups().stream()
-        .filter(backup -> settings.id().equals(backup.policy()))
+    var listing = session().list();
+    var catalog = catalog(context).read();
+    return listing
+        .filter(backup -> settings.id().equals(backup.policy()) && catalog.knows(backup.version()))
         .filter(filter)
-        .toList();
+        .backups();
+  }
+
+  /// The [histories][VolumeBackup#history] of the policy's volumes.
+  Set<String> histories(Inventory inventory) {
+    return volumes(inventory).stream().map(VolumeBackup::historyOf).collect(Collectors.toSet());
   }
 
   /// Adds and removes holds of a snapshot.
@@ -125,13 +153,15 @@ final class BackupDestination implements AutoCloseable {
       @Override
       public void report(String activity, long done, long total) {
         ThreadLivenessTracker.progress();
+        listener.report(activity, done, total);
       }
 
       @Override
       public boolean isCancelled() {
         return context.isStopping()
+            || listener.isCancelled()
             || context.configuration().policies().stream()
-                .filter(PolicySettings::enabled)
+                .filter(any -> any.enabled() || !policy.settings().enabled())
                 .noneMatch(any -> any.backups().contains(settings));
       }
     };
@@ -139,16 +169,8 @@ final class BackupDestination implements AutoCloseable {
 
   @Override
   public void close() {
-    if (store != null) {
-      store.close();
-    }
-  }
-
-  private String read(SecretSource secret) throws Denied {
-    try {
-      return context.state().secrets().read(secret).reveal().strip();
-    } catch (IOException e) {
-      throw new Denied(String.valueOf(e.getMessage()));
+    if (session != null) {
+      session.close();
     }
   }
 }

@@ -10,13 +10,12 @@ import io.lumeo.copies.backup.VerificationReport;
 import io.lumeo.copies.backup.VolumeBackup;
 import io.lumeo.copies.restic.RepositoryChecker.DataSample;
 import io.lumeo.copies.restic.RepositoryPruner;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Damaged;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
-import java.time.Instant;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -37,12 +36,11 @@ record BackupMaintenance(
     var context = destination.context();
     var settings = destination.settings();
     var inventory = context.system().basicInventory();
-    var volumes = destination.volumes(inventory);
-    var selected = VolumeSelection.uuids(volumes);
+    var selected = destination.histories(inventory);
     var host = SnapshotUploader.hostOf(context.system());
     var backups =
         destination.backups(
-            backup -> selected.contains(backup.volumeUuid()) || backup.host().equals(host));
+            backup -> selected.contains(backup.history()) || backup.host().equals(host));
     var ids = backups.stream().map(VolumeBackup::resticId).collect(Collectors.toSet());
     var sample = new DataSample((int) (round % settings.verifyParts()) + 1, settings.verifyParts());
     var report =
@@ -52,23 +50,18 @@ record BackupMaintenance(
             sample,
             destination.progress());
     var damaged = report.affectedIds();
-    var latestGood = new HashMap<String, Instant>();
+    destination.session().recordVerification(backups, report, sample);
     for (var backup : backups) {
       var snapshot =
           inventory
               .volume(backup.snapshotUuid())
               .filter(found -> !VolumeTags.isInTrash(found.tags()));
-      if (!damaged.contains(backup.id())) {
-        latestGood.put(backup.volumeUuid(), backup.takenAt());
-      } else if (snapshot.isPresent()) {
+      if (damaged.contains(backup.id()) && snapshot.isPresent()) {
         destination.changeHolds(snapshot.get(), List.of(settings.id()), List.of());
       }
     }
-    for (var volume : volumes) {
-      destination
-          .run()
-          .recordLastBackup(context.host(), volume, settings.id(), latestGood.get(volume.uuid()));
-    }
+    context.report(
+        ProblemCode.BACKUP_OTHER_WRITER, settings.id(), destination.reconcile().orElse(null));
     if (!damaged.isEmpty()) {
       throw new Damaged(
           report.damage().stream()
@@ -96,16 +89,20 @@ record BackupMaintenance(
   /// @param round the number of earlier drills, which selects the volume
   String drill(BackupSettings.DrillSettings drill, long round) throws StorageSystemException {
     var context = destination.context();
-    var latest = new TreeMap<String, VolumeBackup>();
-    destination
-        .backupsOf(VolumeSelection.uuids(destination.volumes(context.system().basicInventory())))
-        .forEach(backup -> latest.put(backup.volumeUuid(), backup));
-    if (latest.isEmpty()) {
+    var selected = destination.histories(context.system().basicInventory());
+    var histories =
+        new TreeMap<>(
+            destination.backups(one -> selected.contains(one.history())).stream()
+                .collect(Collectors.groupingBy(VolumeBackup::history)));
+    if (histories.isEmpty()) {
       throw new StorageSystemException.NotFound(
           "%s no longer has a backup of the policy's volumes; check that it is the right repository"
               .formatted(destination.repository().name()));
     }
-    var backup = List.copyOf(latest.values()).get((int) (round % latest.size()));
+    var backup =
+        VolumeBackup.timeline(List.copyOf(histories.values()).get((int) (round % histories.size())))
+            .oldestFirst()
+            .getLast();
     var host =
         drill.to().isEmpty()
             ? context.host()

@@ -1,25 +1,32 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.backup.RecoveryManifestBuilder;
+import io.lumeo.agent.backup.RepositorySession;
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.Sha256;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.copies.backup.RecoveryManifest;
 import io.lumeo.copies.backup.SnapshotUploader;
 import io.lumeo.copies.backup.VolumeBackup;
+import io.lumeo.copies.restic.BlobReader;
 import io.lumeo.copies.restic.ResticRepository;
+import io.lumeo.filesystem.FstabFile;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.VolumeTags;
-import io.lumeo.storage.plan.Change;
 import java.io.IOException;
-import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
-import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
-/// Creates and restores backups on behalf of an author, and records that in the audit log.
-public record BackupRun(SnapshotCopyRun audit) {
+/// Creates backups on behalf of an author, and records that in the audit log.
+///
+/// @param configuration is backed up with each volume; empty if none covers the system
+public record BackupRun(SnapshotCopyRun audit, Optional<Configuration> configuration) {
   /// Backs up a snapshot.
   ///
   /// @param inventory the host's inventory, which contains the snapshot
@@ -29,10 +36,11 @@ public record BackupRun(SnapshotCopyRun audit) {
       ManagedHost host,
       Inventory inventory,
       Volume snapshot,
-      ResticRepository repository,
+      RepositorySession session,
       SnapshotUploader.UploadOptions options,
       ProgressMonitor progress)
       throws StorageSystemException, IOException {
+    var repository = session.repository();
     var name = inventory.distinctNameOf(snapshot);
     return audit.recorded(
         "backup.create",
@@ -41,8 +49,11 @@ public record BackupRun(SnapshotCopyRun audit) {
         "%s to %s".formatted(name, repository.name()),
         () -> {
           SnapshotCopyRun.checkReadable(host);
-          return new SnapshotUploader(host.system(), inventory, snapshot, repository)
-              .upload(options, progress);
+          var uploader = new SnapshotUploader(host.system(), inventory, snapshot, repository);
+          var manifest =
+              new RecoveryManifestBuilder(host, configuration, FstabFile.SYSTEM)
+                  .build(inventory, SnapshotCopier.originOf(snapshot), session.address());
+          return upload(uploader, inventory, snapshot, session, manifest, options, progress);
         },
         done -> "%s %s".formatted(name, summarize(repository, done)));
   }
@@ -59,46 +70,66 @@ public record BackupRun(SnapshotCopyRun audit) {
             done.base() == null ? "" : ", incremental from " + done.base());
   }
 
-  /// Records in a volume's tags the time of its last good backup.
-  ///
-  /// @param destination the ID of a policy's backups, or [VolumeTags#MANUAL_BACKUPS]
-  /// @param takenAt the creation time of the snapshot that was backed up; null if there is no
-  ///   backup
-  /// @throws StorageSystemException if the tags cannot be changed
-  public void recordLastBackup(
-      ManagedHost host, Volume volume, String destination, @Nullable Instant takenAt)
+  /// Repeating a backup repairs it, so it keeps its version and manifest. Only if the manifest is
+  /// lost is the backup replaced.
+  private static SnapshotUploader.UploadResult upload(
+      SnapshotUploader uploader,
+      Inventory inventory,
+      Volume snapshot,
+      RepositorySession session,
+      RecoveryManifest current,
+      SnapshotUploader.UploadOptions options,
+      ProgressMonitor progress)
       throws StorageSystemException {
-    var present = new TreeSet<String>();
-    VolumeTags.lastBackupIn(volume.tags(), destination)
-        .ifPresent(time -> present.add(VolumeTags.lastBackup(destination, time)));
-    var wanted =
-        new TreeSet<>(
-            takenAt == null
-                ? List.<String>of()
-                : List.of(VolumeTags.lastBackup(destination, takenAt)));
-    if (!wanted.equals(present)) {
-      audit
-          .applier()
-          .applyOrThrow(host.system(), new Change.SetTags(volume.uuid(), wanted, present));
+    var backups = session.list().backups();
+    var catalog = session.catalog().read();
+    var existing =
+        backups.stream()
+            .filter(backup ->
+                backup.snapshotUuid().equals(snapshot.uuid())
+                    && Objects.equals(backup.policy(), options.policy())
+                    && catalog.knows(backup.version()))
+            .findFirst()
+            .orElse(null);
+    var version =
+        existing != null
+            ? existing.version()
+            : session
+                .catalog()
+                .begin(
+                    Sha256.hex(session.id() + options.policy() + snapshot.uuid()).substring(0, 16),
+                    backups.stream().map(VolumeBackup::version).toList(),
+                    backups.stream()
+                        .filter(backup -> inventory.volume(backup.snapshotUuid()).isPresent())
+                        .map(VolumeBackup::version)
+                        .toList());
+    var manifest =
+        existing == null
+            ? Optional.<RecoveryManifest>empty()
+            : intactManifest(session, existing, progress);
+    var done =
+        uploader.upload(
+            JsonRecordMapper.with(
+                options,
+                "provenance",
+                new SnapshotUploader.Provenance(version, manifest.orElse(current), catalog::knows)),
+            progress);
+    if (existing != null) {
+      if (manifest.isEmpty() && !existing.id().equals(done.backup().id())) {
+        session.repository().forget(List.of(existing.resticId()));
+      }
+      session.catalog().edit(contents -> contents.verifications().remove(existing.id()));
     }
+    return done;
   }
 
-  /// Like [#recordLastBackup] for a new backup, unless its volume is gone or has a later one.
-  ///
-  /// @throws StorageSystemException if the tags cannot be changed
-  public void recordNewBackup(ManagedHost host, VolumeBackup backup) throws StorageSystemException {
-    var destination = Objects.requireNonNullElse(backup.policy(), VolumeTags.MANUAL_BACKUPS);
-    var volume =
-        host.system()
-            .basicInventory()
-            .volume(backup.volumeUuid())
-            .filter(found -> !found.isSnapshot() && !VolumeTags.isInTrash(found.tags()))
-            .filter(found ->
-                VolumeTags.lastBackupIn(found.tags(), destination)
-                    .filter(backup.takenAt()::isBefore)
-                    .isEmpty());
-    if (volume.isPresent()) {
-      recordLastBackup(host, volume.get(), destination, backup.takenAt());
+  private static Optional<RecoveryManifest> intactManifest(
+      RepositorySession session, VolumeBackup backup, ProgressMonitor progress)
+      throws StorageSystemException {
+    try {
+      return RecoveryManifest.read(BlobReader.open(session.repository(), progress), backup);
+    } catch (StorageSystemException.Damaged _) {
+      return Optional.empty(); // the upload replaces it
     }
   }
 }

@@ -4,6 +4,9 @@ import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.JobRunRecord;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.RecurringHostJob;
+import io.lumeo.agent.backup.LastBackupRecorder;
+import io.lumeo.agent.change.ChangeAuthor;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.settings.BackupSettings;
 import io.lumeo.policies.CronSchedule;
 import io.lumeo.policies.SnapshotTags;
@@ -30,11 +33,19 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Runs the backups of one host's policies, and their verifications, prunes and drills, one at a
-/// time. Work that is missed or interrupted stays due. Not thread-safe.
+/// Runs the backups of one host's policies, and their verifications, prunes and drills. The agent
+/// has one for each repository, so that a slow one delays no other. Work that is missed or
+/// interrupted stays due. Not thread-safe.
 public final class BackupScheduler {
   private static final System.Logger LOG = System.getLogger(BackupScheduler.class.getName());
   private static final Duration MAX_BACKOFF = Duration.ofHours(1);
+
+  static final Set<ProblemCode> PROBLEM_CODES =
+      Set.of(
+          ProblemCode.BACKUP_FAILED,
+          ProblemCode.BACKUP_VERIFICATION_FAILED,
+          ProblemCode.BACKUP_OTHER_WRITER);
+  private static final Duration LOCK_RETRY = Duration.ofMinutes(1);
 
   private final JobRunContext context;
   private final Function<String, Optional<ManagedHost>> hosts;
@@ -69,12 +80,12 @@ public final class BackupScheduler {
         .toList();
   }
 
-  /// Does what is due.
+  /// Removes the holds and problems of destinations that are no longer configured, and the tags of
+  /// backups that have vanished.
   ///
-  /// @param inventory a recent inventory of the host
-  /// @return when more is due
+  /// @throws StorageSystemException if a tag cannot be changed
   /// @throws IOException if the audit log cannot be written
-  public Instant round(Inventory inventory) throws IOException {
+  public void cleanUp(Inventory inventory) throws StorageSystemException, IOException {
     var policies = context.configuration().policies();
     var all = policies.stream().flatMap(policy -> policy.backups().stream()).toList();
     releaseObsoleteHolds(inventory, all);
@@ -82,19 +93,31 @@ public final class BackupScheduler {
         all.stream()
             .flatMap(settings -> problemSubjects(settings).stream())
             .collect(Collectors.toSet());
-    attempts.keepOnly(subjects);
-    context
-        .state()
-        .problems()
-        .clearMissing(
-            context.name(),
-            Set.of(ProblemCode.BACKUP_FAILED, ProblemCode.BACKUP_VERIFICATION_FAILED),
-            subjects);
+
+    context.state().problems().clearMissing(context.name(), PROBLEM_CODES, subjects);
+    var author = new ChangeAuthor("agent", "schedule", "a backup has vanished or returned");
+    new LastBackupRecorder(
+            context.host(),
+            (system, change) -> context.state().changes().change(system, author, change))
+        .updateVanished(BackupDestination.catalog(context), inventory);
+  }
+
+  /// Does what is due in one repository.
+  ///
+  /// @param inventory a recent inventory of the host
+  /// @return when more is due
+  /// @throws IOException if the audit log cannot be written
+  public Instant round(String address, Inventory inventory) throws IOException {
+    var policies = context.configuration().policies();
     var times = new ArrayList<>(List.of(Instant.MAX));
     for (var policy : policies) {
-      for (var settings : policy.enabled() ? policy.backups() : List.<BackupSettings>of()) {
+      for (var settings :
+          policy.backups().stream()
+              .filter(one -> policy.enabled() && one.repository().address().equals(address))
+              .toList()) {
         try (var destination =
-            new BackupDestination(context, ResolvedPolicy.of(policy), settings)) {
+            new BackupDestination(
+                context, ResolvedPolicy.of(policy), settings, ProgressMonitor.none())) {
           times.add(backUp(destination, inventory));
           var verification =
               new RecurringHostJob(RecurringHostJob.Kind.BACKUP_VERIFICATION, settings.id());
@@ -111,16 +134,25 @@ public final class BackupScheduler {
   private Instant backUp(BackupDestination destination, Inventory inventory) throws IOException {
     var id = destination.settings().id();
     var backlog = new BackupBacklog(destination);
-    try {
+    try (var lock = destination.tryLock().orElse(null)) {
+      if (lock == null) {
+        return context.now().plus(LOCK_RETRY);
+      }
       var waiting =
           backlog.releaseUnneeded(inventory).stream()
               .collect(Collectors.partitioningBy(backlog::isDue));
       var due = waiting.getOrDefault(true, List.of());
-      if (!due.isEmpty()) {
+      // A command may have adopted the other writer's backups meanwhile.
+      if (!due.isEmpty()
+          || context
+              .state()
+              .problems()
+              .isOpen(context.name(), ProblemCode.BACKUP_OTHER_WRITER, id)) {
         if (attempts.pause(id).isPositive()) {
           return context.now().plus(attempts.pause(id));
         }
-        backlog.backUp(due);
+        backlog.backUp(inventory, due, (_, _) -> {});
+        context.report(ProblemCode.BACKUP_OTHER_WRITER, id, destination.reconcile().orElse(null));
       }
       attempts.succeeded(id);
       context.report(
@@ -223,7 +255,7 @@ public final class BackupScheduler {
                   verb(kind),
                   context.host(),
                   settings.id(),
-                  settings.repository(),
+                  settings.repository().address(),
                   () -> work.run(round),
                   Function.identity());
       end = new JobRunRecord.End(context.now(), JobRunRecord.Result.DONE, detail);

@@ -5,10 +5,8 @@ import io.lumeo.agent.JobRunRecord;
 import io.lumeo.agent.ProblemStore;
 import io.lumeo.configuration.settings.BackupSettings;
 import io.lumeo.problem.Problem;
-import io.lumeo.problem.ProblemCode;
 import io.lumeo.state.StateDatabase;
 import java.util.List;
-import java.util.Set;
 
 /// The state of one of a policy's backup destinations, on all hosts.
 ///
@@ -18,7 +16,7 @@ public record BackupStatus(
     BackupSettings settings, List<Problem> problems, List<JobRunRecord> lastRuns) {
   static BackupStatus of(StateDatabase state, List<String> hosts, BackupSettings settings) {
     var subjects = BackupScheduler.problemSubjects(settings);
-    var codes = Set.of(ProblemCode.BACKUP_FAILED, ProblemCode.BACKUP_VERIFICATION_FAILED);
+    var codes = BackupScheduler.PROBLEM_CODES;
     var runs = JobRunHistory.view(state);
     return new BackupStatus(
         settings,

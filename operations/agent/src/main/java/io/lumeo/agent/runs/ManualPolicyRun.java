@@ -2,12 +2,20 @@ package io.lumeo.agent.runs;
 
 import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.RecurringHostJob;
+import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.migration.MigrationLocks;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.RetryWindow;
+import io.lumeo.configuration.settings.BackupSettings;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.plan.PlanOutcome;
+import io.lumeo.storage.plan.PoolLockManager;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.temporal.ChronoUnit;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /// A manual run of a policy on one host: hooks and snapshots, then retention. It decides as the
@@ -58,5 +66,48 @@ public record ManualPolicyRun(int selected, JobRunReport created, JobRunReport d
     Stream.concat(created.lines().stream(), deleted.lines().stream())
         .forEach(line -> all.add(line.object(), line.result()));
     return all;
+  }
+
+  /// Backs up all snapshots that wait for one of the policy's repositories, regardless of its
+  /// schedule.
+  ///
+  /// @throws IOException if the audit log cannot be written
+  public static JobRunReport backUp(
+      JobRunContext context,
+      ResolvedPolicy policy,
+      BackupSettings settings,
+      ProgressMonitor progress,
+      Consumer<String> warnings)
+      throws IOException {
+    var report = new JobRunReport();
+    try (var destination = new BackupDestination(context, policy, settings, progress);
+        var _ = awaitLock(destination)) {
+      var inventory = context.system().basicInventory();
+      var backlog = new BackupBacklog(destination);
+      backlog.backUp(
+          inventory,
+          backlog.releaseUnneeded(inventory),
+          (name, summary) ->
+              report.add(name, new JobActionResult.Done(PlanOutcome.Result.DONE, summary)));
+      destination.reconcile().ifPresent(warnings);
+    } catch (StorageSystemException failure) {
+      report.add(settings.name(), new JobActionResult.Failed(failure));
+    }
+    return report;
+  }
+
+  private static PoolLockManager.HeldLock awaitLock(BackupDestination destination)
+      throws StorageSystemException {
+    var retry = new RetryWindow(Duration.ofDays(1), Duration.ofSeconds(1));
+    do {
+      var lock = destination.tryLock();
+      if (lock.isPresent()) {
+        return lock.get();
+      }
+      destination.progress().report("wait for the agent's backup", 0, 0);
+    } while (!destination.progress().isCancelled() && retry.awaitNextAttempt());
+    throw new StorageSystemException.Busy(
+        "another process is still backing up to %s; the snapshots wait for the next run"
+            .formatted(destination.settings().name()));
   }
 }

@@ -6,7 +6,7 @@ import io.lumeo.policies.RetentionPlanner;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.SnapshotSelector;
+import io.lumeo.storage.naming.Timeline;
 import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -130,10 +130,11 @@ public record ReplicationBacklog(SortedMap<String, List<Volume>> missing) {
       ResolvedPolicy policy, Set<String> volumes, Inventory here, SnapshotCopyTarget there) {
     var newest = new HashMap<String, Instant>();
     completeCopies(there)
+        .filter(copy -> !isOfAnotherPool(copy, here))
         .map(VolumeSelection::facts)
         .forEach(copy -> {
           var created = copy.createdAt();
-          if (created != null && !SnapshotSelector.isInFuture(created, here.takenAt())) {
+          if (created != null && !Timeline.isInFuture(created, here.takenAt())) {
             newest.merge(copy.volume(), created, (a, b) -> a.isAfter(b) ? a : b);
           }
         });
@@ -145,5 +146,13 @@ public record ReplicationBacklog(SortedMap<String, List<Volume>> missing) {
         .map(volume -> newest.getOrDefault(volume, Instant.MIN))
         .min(Comparator.naturalOrder())
         .filter(oldest -> !oldest.equals(Instant.MIN));
+  }
+
+  /// Whether another installation has copied a snapshot that is not here. A clone of the pool has
+  /// the same volume UUIDs.
+  private static boolean isOfAnotherPool(Volume copy, Inventory here) {
+    return VolumeTags.hasPolicy(copy.tags())
+        && SnapshotTags.run(copy.tags()) == null
+        && VolumeTags.copySourceIn(copy.tags()).flatMap(here::volume).isEmpty();
   }
 }

@@ -3,6 +3,7 @@ package io.lumeo.agent.runs;
 import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.RecurringHostJob;
+import io.lumeo.agent.backup.UnownedCopies;
 import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.change.InterruptedPlanRecovery;
@@ -30,7 +31,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -40,8 +40,9 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/// Replicates one host's snapshots to other hosts by policy, one at a time, and cleans up what
-/// copying no longer needs. Not thread-safe.
+/// Replicates one host's snapshots to other hosts by policy, and cleans up what copying no longer
+/// needs. The agent has one for each destination, so that a slow one delays no other. Not
+/// thread-safe.
 ///
 /// It keeps no record of what was copied: each round compares both hosts, so missed, interrupted
 /// and deleted copies are all made up for alike.
@@ -74,40 +75,36 @@ public final class SnapshotReplicator {
     this.hosts = hosts;
   }
 
-  /// Copies the oldest missing snapshot of each volume to each destination.
+  /// Removes the holds, partial copies and problems of destinations that are no longer configured.
   ///
-  /// @return the time of the next round; now if more snapshots are missing
-  /// @throws StorageSystemException if the host cannot be scanned
-  /// @throws IOException if a result cannot be recorded
-  public Instant round() throws StorageSystemException, IOException {
-    return round(context.system().basicInventory());
-  }
-
-  /// Runs a round with a given inventory.
-  ///
-  /// @param here a fresh inventory of the source host
-  /// @throws StorageSystemException if a host cannot be queried
   /// @throws IOException if the audit log cannot be written
-  public Instant round(Inventory here) throws StorageSystemException, IOException {
+  public void cleanUp(Inventory here) throws IOException {
     var rules = context.configuration();
     releaseObsoleteHolds(rules, here);
     removeAbandonedCopies(rules, here);
+    context
+        .state()
+        .problems()
+        .clearMissing(context.name(), Set.of(ProblemCode.COPY_FAILED), rules.policyIds());
+  }
+
+  /// Copies the oldest missing snapshot of each volume to one host.
+  ///
+  /// @param here a fresh inventory of the source host
+  /// @return the time of the next round; now if more snapshots are missing
+  /// @throws IOException if the audit log cannot be written
+  public Instant round(String destination, Inventory here) throws IOException {
+    var rules = context.configuration();
     attempts.keySet().retainAll(rules.policyIds());
     var next = Instant.MAX;
-    var wanted = new HashSet<String>();
     for (var policy : rules.policies()) {
       for (var copies : policy.copies()) {
-        wanted.add(copies.id());
-        if (policy.enabled() && !context.isStopping()) {
+        if (policy.enabled() && copies.to().equals(destination) && !context.isStopping()) {
           var nextCheck = new Route(policy, copies, here).run();
           next = nextCheck.isBefore(next) ? nextCheck : next;
         }
       }
     }
-    context
-        .state()
-        .problems()
-        .clearMissing(context.name(), Set.of(ProblemCode.COPY_FAILED), wanted);
     return next;
   }
 
@@ -305,7 +302,10 @@ public final class SnapshotReplicator {
       recordProgress(ReplicationBacklog.replicatedUpTo(policy, selected, here, after));
       var comparison = new ScheduledSnapshotCopyComparison(context, policy, settings);
       var due = comparison.runIfDue(copyRun(), here, after, new CopyProgress());
-      problems = comparison.problems(after);
+      problems = new ArrayList<>(comparison.problems(after));
+      UnownedCopies.find(policy.id(), settings, after.host(), after.inventory())
+          .warning()
+          .ifPresent(problems::add);
       return due.isBefore(next) ? due : next;
     }
 

@@ -15,7 +15,7 @@ import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionReport.CheckOutcome;
 import io.lumeo.storage.content.SnapshotInspectionReport.Verdict;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
-import io.lumeo.storage.naming.SnapshotSelector;
+import io.lumeo.storage.naming.Timeline;
 import io.lumeo.storage.plan.PlanOutcome;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -57,7 +57,7 @@ public final class SnapshotVerificationRun {
                 && isUsable(snapshot))
         .max(
             Comparator.comparing((RetentionCandidate snapshot) ->
-                    !SnapshotSelector.isInFuture(createdAt(snapshot), inventory.takenAt()))
+                    !Timeline.isInFuture(createdAt(snapshot), inventory.takenAt()))
                 .thenComparing(SnapshotVerificationRun::createdAt));
   }
 

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.lumeo.agent.AgentFixture;
+import io.lumeo.agent.SequentialReplicator;
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.change.ChangeService;
 import io.lumeo.agent.runs.ResolvedPolicy;
-import io.lumeo.agent.runs.SnapshotReplicator;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
@@ -457,7 +457,7 @@ class VolumeMigrationTest {
       run().snapshot();
     }
     var agent =
-        new SnapshotReplicator(
+        new SequentialReplicator(
             place.on(AgentFixture.host(near)), _ -> Optional.of(AgentFixture.host(far)));
 
     try (var locks = new MigrationLocks(configuration)) {

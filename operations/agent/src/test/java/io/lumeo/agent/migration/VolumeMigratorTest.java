@@ -7,13 +7,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.agent.AgentFixture;
 import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.SequentialReplicator;
 import io.lumeo.agent.change.AdmissionCheck;
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.migration.VolumeMigrator.Endpoints;
 import io.lumeo.agent.runs.ManualPolicyRun;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.SnapshotCopyTarget;
-import io.lumeo.agent.runs.SnapshotReplicator;
 import io.lumeo.agent.runs.SnapshotScheduler;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
@@ -196,7 +196,7 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
     for (int hour = 0; hour < 5; hour++) {
       write();
       migrator().snapshot(endpoints);
-      new SnapshotReplicator(place.on(endpoints.source()), _ -> Optional.of(endpoints.target()))
+      new SequentialReplicator(place.on(endpoints.source()), _ -> Optional.of(endpoints.target()))
           .round();
     }
 
@@ -273,7 +273,7 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
           }
         };
 
-    new SnapshotReplicator(
+    new SequentialReplicator(
             place.on(endpoints.source()), _ -> Optional.of(endpoints.target().with(system)))
         .round();
 
@@ -341,7 +341,7 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
       place.time.pass(Duration.ofMinutes(1));
       new SnapshotScheduler(here).round(policiesHere, seen);
       new SnapshotScheduler(there).round(policiesThere);
-      new SnapshotReplicator(here, _ -> Optional.of(there.host())).round();
+      new SequentialReplicator(here, _ -> Optional.of(there.host())).round();
     }
   }
 

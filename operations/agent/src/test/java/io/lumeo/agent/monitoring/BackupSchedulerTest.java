@@ -207,7 +207,7 @@ class BackupSchedulerTest {
 
     configuration =
         place.configure("policies: [{id: p, volumes: [{host: host}], schedule: 0 12 * * *}]");
-    backups.round(host.contents());
+    backups.cleanUp(host.contents());
 
     assertThat(heldBy(ID + ".base")).isEmpty();
   }
@@ -237,7 +237,7 @@ class BackupSchedulerTest {
       place.time.pass(step);
       host.overwrite(home, new VolumeRange(written++ * BLOCK, BLOCK));
       snapshots.round(configuration.policies().stream().map(ResolvedPolicy::of).toList());
-      while (!backups.round(host.contents()).isAfter(place.time.instant())) {
+      while (!backups.round(disk + "/repository", host.contents()).isAfter(place.time.instant())) {
         assertThat(place.records()).hasSizeLessThan(10_000);
       }
     }

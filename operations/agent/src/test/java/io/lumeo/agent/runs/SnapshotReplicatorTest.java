@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.AgentFixture;
 import io.lumeo.agent.RecurringHostJob;
+import io.lumeo.agent.SequentialReplicator;
 import io.lumeo.agent.change.InterruptedPlanRecovery;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
@@ -73,8 +74,8 @@ class SnapshotReplicatorTest {
   private InMemoryStorageSystem source;
   private InMemoryStorageSystem backup;
   private String home;
-  private SnapshotReplicator copying;
-  private SnapshotReplicator copyingOfBackup;
+  private SequentialReplicator copying;
+  private SequentialReplicator copyingOfBackup;
   private SnapshotScheduler protection;
   private SnapshotScheduler protectionOfBackup;
 
@@ -107,8 +108,8 @@ class SnapshotReplicatorTest {
     protectionOfBackup = protection(backup);
   }
 
-  private SnapshotReplicator copying(InMemoryStorageSystem system) {
-    return new SnapshotReplicator(
+  private SequentialReplicator copying(InMemoryStorageSystem system) {
+    return new SequentialReplicator(
         place.on(AgentFixture.host(system)),
         name -> Optional.of(name).filter("backup"::equals).map(_ -> AgentFixture.host(backup)));
   }

@@ -124,6 +124,9 @@ public enum Metric {
       "host policy target", "1 as long as a backup, verification, prune or drill cannot run."),
   BACKUP_VERIFICATION_FAILED(
       "host policy target", "1 if the last verification, prune or drill found a damaged backup."),
+  BACKUP_OTHER_WRITER(
+      "host policy target",
+      "1 if another installation has backups of the policy's volumes in its repository."),
   BACKUP_HOLDS_POOL_USED_RATIO(
       "host policy target",
       "Used share of the fullest pool with expired snapshots that are held for the backups; otherwise 0."),

@@ -1,8 +1,7 @@
 package io.lumeo.configuration.settings;
 
-import io.lumeo.alerts.channel.SecretSource;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.syntax.ConfigParseContext;
-import io.lumeo.configuration.syntax.ConfigScalarType;
 import io.lumeo.configuration.syntax.ConfigScalarTypes;
 import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.configuration.syntax.ConfigValues;
@@ -16,23 +15,17 @@ import java.util.Optional;
 /// The settings for backing up a policy's snapshots to a restic repository.
 ///
 /// @param id marks the backups, and holds the snapshots that wait for one: `databases.to.offsite`
-/// @param password empty to use the agent's `RESTIC_PASSWORD*` variables
+/// @param repository its own, or the named repository with its name
 /// @param schedule empty to back up each snapshot as soon as it exists
 /// @param retention in the repository, whose time zone also applies to the schedules
-/// @param uploadLimit in bytes per second
 /// @param verifyParts the number of verifications that together read all data
 public record BackupSettings(
     String id,
     String name,
-    String repository,
-    Optional<SecretSource> password,
-    Optional<String> accessKeyId,
-    Optional<SecretSource> secretAccessKey,
-    Optional<String> region,
+    RepositorySettings repository,
     Optional<String> schedule,
     RetentionPolicy retention,
     Duration maximumAge,
-    Optional<Long> uploadLimit,
     Optional<Duration> lockFor,
     LockMode lockMode,
     String verifySchedule,
@@ -73,37 +66,21 @@ public record BackupSettings(
 
   /// Yields the unbound values, because the id and the time zone depend on the policy.
   static final ConfigSection<ConfigValues> SECTION =
-      new ConfigSection<>(
-              "backups", "Backups of a policy's snapshots in a restic repository", values -> values)
-          .required(
-              "name",
-              ConfigScalarType.matching(
-                  "lowercase letters, digits, '_' and '-'", "^[a-z0-9][a-z0-9_-]*$"),
-              "the permanent name that marks these backups; never change it")
-          .required(
-              "repository",
-              ConfigScalarType.matching(
-                  "an absolute directory, s3://BUCKET/PREFIX or s3:https://HOST/BUCKET/PREFIX",
-                  "^(/.+|s3:[^@]+)$"),
-              "the repository, which must exist")
-          .secret(
-              "password",
-              ConfigScalarTypes.SECRET,
-              "the repository's password (default: from the agent's RESTIC_PASSWORD variables)",
-              "a file containing the repository's password")
-          .optional(
-              "accessKeyId",
-              ConfigScalarTypes.TEXT,
-              "the S3 access key (default: the agent's AWS settings)")
-          .secret(
-              "secretAccessKey",
-              ConfigScalarTypes.SECRET,
-              "the secret of the S3 access key",
-              "a file containing the secret of the S3 access key")
-          .optional(
-              "region",
-              ConfigScalarTypes.TEXT,
-              "the bucket's region (default: the agent's AWS settings)")
+      RepositorySettings.withAccessKeys(
+              new ConfigSection<ConfigValues>(
+                      "backups",
+                      "Backups of a policy's snapshots in a restic repository",
+                      values -> values)
+                  .required(
+                      "name",
+                      RepositorySettings.NAME,
+                      "a name from 'repositories', or any name if 'repository' is set; it marks these backups, so never change it")
+                  .optional(
+                      "repository",
+                      RepositorySettings.ADDRESS,
+                      "the address of an existing repository that has no name"))
+          .computed("address", values -> values.find("repository", String.class).orElse(""))
+          .withCheck(BackupSettings::checkReference)
           .optional(
               "schedule",
               ConfigScalarTypes.SCHEDULE,
@@ -118,10 +95,6 @@ public record BackupSettings(
               ConfigScalarTypes.duration("10m", "3650d"),
               "2d",
               "raise an alert when a volume's last good backup is older than this")
-          .optional(
-              "uploadLimit",
-              ConfigScalarTypes.SIZE.where(bytes -> bytes >= 256 << 10, "must be at least 256KiB"),
-              "the most to upload per second")
           .optional(
               "lockFor",
               ConfigScalarTypes.duration("1m", "3650d"),
@@ -158,6 +131,24 @@ public record BackupSettings(
     return hold.startsWith(policy + TO);
   }
 
+  /// Fills in the repository, if these settings only name one.
+  public BackupSettings resolve(List<RepositorySettings> repositories) {
+    return repositories.stream()
+        .filter(named -> repository.address().isEmpty() && named.name().equals(name))
+        .findFirst()
+        .map(named -> JsonRecordMapper.with(this, "repository", named))
+        .orElse(this);
+  }
+
+  private static void checkReference(ConfigValues values) {
+    if (!values.has("repository")) {
+      values.forbid(
+          RepositorySettings.ACCESS_KEYS,
+          "requires the key 'repository'; for a named repository, set it under 'repositories'");
+      values.refer(ConfigParseContext.Namespace.REPOSITORY, "name");
+    }
+  }
+
   /// The backups of a valid policy.
   static List<BackupSettings> of(ConfigValues policy) {
     return policy.list("backups", ConfigValues.class).stream()
@@ -171,16 +162,11 @@ public record BackupSettings(
     return new BackupSettings(
         id,
         name,
-        values.get("repository", String.class),
-        values.secret("password"),
-        values.find("accessKeyId", String.class),
-        values.secret("secretAccessKey"),
-        values.find("region", String.class),
+        values.bind(RepositorySettings.class),
         values.find("schedule", String.class),
         RetentionConfigSection.of(
             values.get("retention", ConfigValues.class), id, policy.get("zone", ZoneId.class)),
         values.get("maximumAge", Duration.class),
-        values.find("uploadLimit", Long.class),
         values.find("lockFor", Duration.class),
         values.get("lockMode", LockMode.class),
         values.get("verifySchedule", String.class),
@@ -201,10 +187,12 @@ public record BackupSettings(
           > MAX_HOLD_LENGTH) {
         values.addError("name", "is too long together with the policy's id; use a shorter name");
       }
-      if (values.has("accessKeyId") != values.secret("secretAccessKey").isPresent()) {
-        values.addError("set both accessKeyId and secretAccessKey, or neither");
-      }
-      if (values.has("lockFor") && !values.get("repository", String.class).startsWith("s3:")) {
+
+      if (values.has("lockFor")
+          && values
+              .find("repository", String.class)
+              .filter(address -> !address.startsWith("s3:"))
+              .isPresent()) {
         values.addError("lockFor", "only an S3 bucket supports Object Lock; remove this key");
       }
       if (policy

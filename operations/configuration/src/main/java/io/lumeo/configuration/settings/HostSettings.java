@@ -197,7 +197,7 @@ public record HostSettings(String name, Location location) {
   }
 
   /// Returns the YAML keys and values, except the deadline.
-  Map<String, Object> keys() {
+  public Map<String, Object> keys() {
     var keys = new LinkedHashMap<String, Object>();
     keys.put("name", name);
     keys.put("kind", location.kind());

@@ -33,6 +33,7 @@ public final class ConfigParseContext {
   public enum Namespace {
     HOST("host"),
     POLICY("policy"),
+    REPOSITORY("repository"),
     GROWTH("growth rule"),
     TRIM("trim rule"),
     CHANNEL("channel"),

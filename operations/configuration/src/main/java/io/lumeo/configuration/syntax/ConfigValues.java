@@ -118,6 +118,13 @@ public final class ConfigValues {
     context.declare(names, name, position, path);
   }
 
+  /// Requires that the value of a key is a declared name.
+  public void refer(ConfigParseContext.Namespace names, String key) {
+    find(key, String.class)
+        .ifPresent(
+            name -> context.addReference(names, name, name::equals, position(key), path(key)));
+  }
+
   public SourcePosition position(String key) {
     return positions.getOrDefault(key, position);
   }

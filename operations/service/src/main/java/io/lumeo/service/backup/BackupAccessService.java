@@ -8,14 +8,14 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.backup.BackupDevice;
 import io.lumeo.copies.backup.BackupImage;
-import io.lumeo.copies.backup.BackupListing;
 import io.lumeo.nbd.server.TemporaryNbdServer;
-import io.lumeo.service.local.LocalServiceContext;
+import io.lumeo.service.ServiceContext;
 import io.lumeo.service.mount.AttachmentService;
 import io.lumeo.service.mount.TemporaryMount;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param cacheBytes the size of the temporary file that caches downloaded data
 public record BackupAccessService(
-    LocalServiceContext context, RepositoryOptions options, long cacheBytes) {
+    ServiceContext context, RepositoryOptions options, long cacheBytes) {
   /// The default of `cacheBytes`.
   public static final long DEFAULT_CACHE_BYTES = 1L << 30;
 
@@ -71,26 +71,7 @@ public record BackupAccessService(
         name,
         (device, sectorBytes) -> {
           context.requester().stop().arm();
-          var volumes = TemporaryMount.partitions(device, sectorBytes);
-          var chosen =
-              partition == null && volumes.size() == 1
-                  ? volumes.firstEntry().getValue()
-                  : volumes.get(Objects.requireNonNullElse(partition, 0));
-          if (chosen == null) {
-            throw new StorageException.InvalidArgument(
-                volumes.containsKey(0)
-                    ? "%s has no partitions; omit --partition".formatted(name)
-                    : "%s has partitions; choose one with --partition: %s"
-                        .formatted(
-                            name,
-                            volumes.entrySet().stream()
-                                .map(one ->
-                                    "%d (%s)"
-                                        .formatted(
-                                            one.getKey(),
-                                            HumanFormat.bytes(one.getValue().sizeBytes())))
-                                .collect(Collectors.joining(", "))));
-          }
+          var chosen = partitionOf(name, TemporaryMount.partitions(device, sectorBytes), partition);
           try (var _ = TemporaryMount.open(chosen, name, mountPoint)) {
             onReady.run();
             context.requester().stop().await();
@@ -99,15 +80,40 @@ public record BackupAccessService(
   }
 
   void withImage(String name, ImageAction action) throws StorageSystemException, IOException {
-    try (var store = options.openStore(context)) {
-      var repository = options.open(context, store);
+    try (var session = options.open(context, "")) {
       var image =
           BackupImage.open(
-              repository, BackupListing.read(repository).find(name), ProgressMonitor.none());
+              session.repository(),
+              BackupService.select(context, session, session.list(), name),
+              ProgressMonitor.none());
       try (var cache = FileDevice.createTemporary(cacheBytes);
           var device = new BackupDevice(image, cache)) {
         action.run(device, image.sectorBytes());
       }
     }
+  }
+
+  static BlockDevice partitionOf(
+      String name, NavigableMap<Integer, BlockDevice> volumes, @Nullable Integer partition)
+      throws StorageException {
+    var chosen =
+        partition == null && volumes.size() == 1
+            ? volumes.firstEntry().getValue()
+            : volumes.get(Objects.requireNonNullElse(partition, 0));
+    if (chosen == null) {
+      throw new StorageException.InvalidArgument(
+          volumes.containsKey(0)
+              ? "%s has no partitions; omit --partition".formatted(name)
+              : "%s has partitions; choose one with --partition: %s"
+                  .formatted(
+                      name,
+                      volumes.entrySet().stream()
+                          .map(one ->
+                              "%d (%s)"
+                                  .formatted(
+                                      one.getKey(), HumanFormat.bytes(one.getValue().sizeBytes())))
+                          .collect(Collectors.joining(", "))));
+    }
+    return chosen;
   }
 }

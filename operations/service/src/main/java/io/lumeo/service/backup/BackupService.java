@@ -1,241 +1,355 @@
 package io.lumeo.service.backup;
 
-import io.lumeo.agent.runs.BackupRun;
-import io.lumeo.agent.runs.SnapshotCopyRun;
-import io.lumeo.agent.runs.SnapshotCopyTarget;
-import io.lumeo.common.text.HumanFormat;
-import io.lumeo.copies.SnapshotCopyResult;
-import io.lumeo.copies.backup.BackupImage;
+import io.lumeo.agent.backup.LastBackupRecorder;
+import io.lumeo.agent.backup.RepositorySession;
+import io.lumeo.agent.change.AuditIntent;
+import io.lumeo.agent.change.ChangeService;
+import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.copies.backup.BackupListing;
-import io.lumeo.copies.backup.SnapshotDownloader;
-import io.lumeo.copies.backup.SnapshotUploader;
+import io.lumeo.copies.backup.VerificationReport;
 import io.lumeo.copies.backup.VolumeBackup;
 import io.lumeo.copies.objects.ObjectLockRequest;
-import io.lumeo.copies.objects.ObjectStore;
-import io.lumeo.copies.objects.ObjectStores;
-import io.lumeo.copies.restic.ResticRepository;
-import io.lumeo.problem.RemedyAction;
+import io.lumeo.copies.restic.RepositoryChecker;
+import io.lumeo.copies.restic.RepositoryPruner;
+import io.lumeo.copies.restic.ResticId;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ProgressActivity;
-import io.lumeo.service.local.LocalServiceContext;
+import io.lumeo.service.ServiceContext;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
 import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.InvalidArgument;
-import io.lumeo.storage.StorageSystemException.NotFound;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.naming.StorageAddress;
-import io.lumeo.storage.naming.VolumeNameResolver;
-import io.lumeo.storage.plan.Change;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.HashSet;
+import java.nio.file.Files;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Optional;
-import java.util.TreeSet;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Creates and restores the backups of volumes.
-public record BackupService(LocalServiceContext context, RepositoryOptions options) {
+/// The entry point for backups: named repositories, and creating, listing, verifying, restoring and
+/// deleting the backups in any repository.
+///
+/// A repository has no audit log, so changes go into that of the selected configuration.
+public record BackupService(ServiceContext context) {
+  /// The backups in a repository.
+  ///
+  /// @param backups by date
+  /// @param unreadable an error message for each damaged snapshot file, by its ID
+  public record BackupList(List<BackupView> backups, Map<String, String> unreadable) {}
+
+  /// The results of a backup.
+  ///
+  /// @param backup null in a dry run
+  /// @param sentBytes after compression and deduplication
+  public record BackupReport(
+      List<OperationResult> results, @Nullable BackupView backup, long readBytes, long sentBytes) {}
+
   /// The results of a restore.
   ///
   /// @param snapshot the restored snapshot, if no volume was created from it; null in a dry run
-  public record RestoreReport(List<OperationResult> results, @Nullable StorageAddress snapshot) {}
+  /// @param volume the name of the new volume; null if none was created
+  public record RestoreReport(
+      List<OperationResult> results,
+      @Nullable StorageAddress snapshot,
+      @Nullable String volume,
+      long downloadedBytes) {}
 
-  /// Backs up a snapshot, or a new snapshot of a volume. Creates the repository if there is none.
+  /// Lists the configured repositories, without contacting them.
   ///
-  /// @param retention the Object Lock to set; or null
-  /// @throws StorageSystemException if the source does not exist or the backup fails
-  /// @throws IOException if the audit log cannot be written
-  public List<OperationResult> create(StorageAddress address, @Nullable ObjectLockRequest retention)
+  /// @throws IOException if the configuration is unreadable or invalid
+  public List<RepositoryView> repositories() throws IOException {
+    var configuration = context.configuration();
+    return configuration.allRepositories().stream()
+        .map(one -> RepositoryView.of(configuration, one))
+        .toList();
+  }
+
+  /// Opens or creates a repository, and adds it to the configuration.
+  ///
+  /// @param reason for the configuration history; may be empty
+  /// @throws StorageSystemException if the name is in use, the store is inaccessible or the
+  ///   password is wrong
+  /// @throws IOException if the configuration cannot be updated
+  public RepositoryView addRepository(RepositorySpec spec, String reason)
       throws StorageSystemException, IOException {
-    var found = ResolvedSnapshot.find(context, VolumeLookup.any(address));
-    SnapshotCopyRun.checkReadable(found.host());
-    if (retention != null && !ObjectStores.isBucket(options.address())) {
-      throw new InvalidArgument("only an S3 bucket supports Object Lock; omit --lock-for");
-    }
-    var password = options.password(context);
-    var copies = new SnapshotCopyService(context, new HashSet<>());
-    try (var store = options.openStore(context);
-        var workspace = context.workspace(found.configuration())) {
-      if (context.dryRun()) {
-        return List.of(dryRun(found, store, password, copies));
+    return new RepositoryConfigEditor(context).add(spec, reason);
+  }
+
+  /// Removes a repository from the configuration. Its backups stay.
+  ///
+  /// @throws StorageSystemException if it does not exist, or a policy uses it
+  /// @throws IOException if the configuration cannot be updated
+  public RepositoryView removeRepository(String name, String reason)
+      throws StorageSystemException, IOException {
+    return new RepositoryConfigEditor(context).remove(name, reason);
+  }
+
+  /// Creates a repository, even in place of a lost one, and returns its address.
+  ///
+  /// @throws StorageSystemException if it exists, or the store is inaccessible
+  /// @throws IOException if the configuration is unreadable or invalid
+  public String initialize(RepositoryOptions options) throws StorageSystemException, IOException {
+    try (var session = options.open(context, "")) {
+      session.create(context::warn);
+      if (hasState()) {
+        session.trust();
+        updateTags(session, session.list());
       }
-      var repository =
-          ResticRepository.exists(store)
-              ? ResticRepository.open(store, password, context.time())
-              : RepositoryService.create(context, store, password);
-      var results = new ArrayList<OperationResult>();
-      var source = copies.snapshotOf(found, workspace, results);
-      var run = new BackupRun(copies.run(workspace));
-      SnapshotUploader.UploadResult done;
-      try (var progress = context.progress(ProgressActivity.TRANSFER)) {
-        var upload = new SnapshotUploader.UploadOptions(source.snapshot().name(), null, retention);
-        done =
-            run.create(
-                source.host(), source.inventory(), source.snapshot(), repository, upload, progress);
-      } catch (StorageSystemException failure) {
-        copies.warnIfTaken(found, source);
-        throw failure;
-      }
-      results.add(source.done(BackupRun.summarize(repository, done)));
-      try {
-        run.recordNewBackup(source.host(), done.backup());
-      } catch (StorageSystemException failure) {
-        context.warn(
-            "the backup is complete, but its volume will not show it: " + failure.getMessage());
-      }
-      return results;
+      return session.store().name();
     }
   }
 
-  /// Restores a backup as a snapshot, and creates a volume from that.
+  /// Accepts the repository that is now at an address, although earlier backups went to another.
+  /// Returns the address.
   ///
-  /// @param target a directory, a configured name or `HOST:[GROUP/POOL]`; null for the default
-  ///   system
+  /// @throws StorageSystemException if it cannot be opened
+  /// @throws IOException if the configuration is unreadable or invalid
+  public String trust(RepositoryOptions options) throws StorageSystemException, IOException {
+    try (var session = options.open(context, "")) {
+      if (!session.catalog().read().destinations().containsKey(session.store().name())) {
+        throw new StorageSystemException.NotFound(
+            "the selected system has not used %s; select the one that backs up there with --dir or --config"
+                .formatted(session.store().name()));
+      }
+      session.trust();
+      return session.store().name();
+    }
+  }
+
+  /// Backs up a snapshot, or a new snapshot of a volume, which replaces the one from the previous
+  /// backup. Creates the repository if there never was one.
+  ///
+  /// @param retention the Object Lock to set; or null
+  /// @throws StorageSystemException if the source does not exist, the repository is missing or
+  ///   different, or the backup fails
+  /// @throws IOException if the audit log cannot be written
+  public BackupReport create(
+      RepositoryOptions options, StorageAddress address, @Nullable ObjectLockRequest retention)
+      throws StorageSystemException, IOException {
+    var found = ResolvedSnapshot.find(context, VolumeLookup.any(address));
+    try (var session = options.open(context, address.system())) {
+      return new ManualBackup(context, session, found)
+          .run(retention, context.stateDirectory(address.system()));
+    } finally {
+      context.refresh(found.host().name());
+    }
+  }
+
+  /// Lists the backups.
+  ///
+  /// @throws StorageSystemException if the repository cannot be opened
+  /// @throws IOException if the configuration is unreadable or invalid
+  public BackupList list(RepositoryOptions options) throws StorageSystemException, IOException {
+    try (var session = options.open(context, "")) {
+      var listing = session.list();
+      var catalog = session.catalog().read();
+      var unreadable = new TreeMap<String, String>();
+      listing.unreadable().forEach((id, message) -> unreadable.put(id.toString(), message));
+      return new BackupList(
+          listing.backups().stream().map(backup -> BackupView.of(backup, catalog)).toList(),
+          unreadable);
+    }
+  }
+
+  /// Verifies backups. Damaged ones no longer count for their volumes.
+  ///
+  /// @param names empty for everything in the repository, including restic's own snapshots
+  /// @throws StorageSystemException if the repository cannot be opened or a backup does not exist
+  /// @throws IOException if the configuration is unreadable or invalid
+  public VerificationReport verify(
+      RepositoryOptions options, List<String> names, RepositoryChecker.DataSample sample)
+      throws StorageSystemException, IOException {
+    try (var session = options.open(context, "");
+        var progress = context.progress(ProgressActivity.TRANSFER)) {
+      var listing = session.list();
+      var chosen = find(session, listing, names).keySet();
+      Predicate<ResticId> isChosen = id -> names.isEmpty() || chosen.contains(id);
+      var report =
+          VerificationReport.run(
+              session.repository(), snapshot -> isChosen.test(snapshot.id()), sample, progress);
+      if (hasState() && !options.includeDeleted()) {
+        session.recordVerification(
+            listing.filter(backup -> isChosen.test(backup.resticId())).backups(), report, sample);
+        updateTags(session, session.list());
+      }
+      return report;
+    }
+  }
+
+  /// Restores a backup as a snapshot, and creates a volume with the original's properties from
+  /// that.
+  ///
   /// @param volume the new volume's name; null for its original name if that is free, and otherwise
   ///   for no volume
   /// @throws StorageSystemException if the backup is missing or damaged, or does not fit
   /// @throws IOException if the target is invalid or the audit log cannot be written
-  public RestoreReport restore(String name, @Nullable String target, @Nullable String volume)
+  public RestoreReport restore(
+      RepositoryOptions options,
+      String name,
+      SnapshotCopyDestination target,
+      @Nullable String volume)
       throws StorageSystemException, IOException {
-    try (var store = options.openStore(context)) {
-      var repository = options.open(context, store);
-      var backup = BackupListing.read(repository).find(name);
-      var destination =
-          target == null
-              ? new SnapshotCopyDestination("", Optional.empty())
-              : SnapshotCopyDestination.parse(
-                  target,
-                  RemedyAction.RESTORE_BACKUP.of(repository.name(), backup.shortId()),
-                  context.locator());
-      var results = new ArrayList<OperationResult>();
-      var download = "download up to " + HumanFormat.bytes(backup.dataBytes());
-      if (destination.needsPool() && context.dryRun()) {
-        return new RestoreReport(
-            List.of(
-                OperationResult.dryRun(
-                    destination.system(), backup.name(), "create a pool and " + download)),
-            null);
+    try (var session = options.open(context, "")) {
+      return new VolumeRestore(context, session.repository(), target)
+          .run(select(context, session, session.list(), name), volume);
+    }
+  }
+
+  /// Deletes backups permanently, after confirmation, and returns their names.
+  ///
+  /// @throws StorageSystemException if the repository is locked or a backup does not exist
+  /// @throws IOException if the caller declines or the audit log cannot be written
+  public List<String> forget(RepositoryOptions options, List<String> names)
+      throws StorageSystemException, IOException {
+    try (var session = options.open(context, "")) {
+      var listing = session.list();
+      var chosen = find(session, listing, names);
+      var description = String.join(", ", chosen.values());
+      context.confirm(
+          "%s in %s will be permanently deleted".formatted(description, listing.repository()));
+      if (!context.dryRun()) {
+        audited(
+            "backup.forget",
+            session,
+            "forget " + description,
+            () -> {
+              session.forget(chosen.keySet(), listing.backups());
+              return description;
+            });
+        updateTags(session, listing.filter(backup -> !chosen.containsKey(backup.resticId())));
       }
-      if (destination.needsPool()) {
-        results.add(destination.createPool());
+      return List.copyOf(chosen.values());
+    }
+  }
+
+  /// Frees the data that no backup uses.
+  ///
+  /// @throws StorageSystemException if the repository is locked or a backup is damaged
+  /// @throws IOException if the audit log cannot be written
+  public RepositoryPruner.PruneResult prune(RepositoryOptions options)
+      throws StorageSystemException, IOException {
+    context.requester().stop().arm();
+    try (var session = options.open(context, "");
+        var progress = context.progress(ProgressActivity.STEPS)) {
+      var repository = session.repository();
+      return context.dryRun()
+          ? RepositoryPruner.preview(repository, progress)
+          : audited(
+              "backup.prune",
+              session,
+              "free unused data",
+              () -> RepositoryPruner.prune(repository, progress));
+    }
+  }
+
+  /// Finds a backup. A name means this installation's own, even if a clone or a rehearsal has added
+  /// to the volume's history.
+  static VolumeBackup select(
+      ServiceContext context, RepositorySession session, BackupListing listing, String name)
+      throws StorageSystemException {
+    var catalog = session.catalog().read();
+    var matching =
+        listing.filter(
+            backup -> name.equals(backup.name()) || name.equals(backup.volume() + "@latest"));
+    var own = matching.filter(backup -> catalog.knows(backup.version()));
+    if (own.backups().isEmpty()) {
+      return listing.find(name);
+    }
+    var found = own.find(name);
+    matching.backups().reversed().stream()
+        .filter(
+            other -> !catalog.knows(other.version()) && !found.version().follows(other.version()))
+        .findFirst()
+        .ifPresent(other ->
+            context.warn(
+                "using this installation's backup %s; another installation has backed up a volume of that name too, most recently as %s"
+                    .formatted(found.shortId(), other.shortId())));
+    return found;
+  }
+
+  /// The names of backups by their IDs. A full ID also selects a snapshot that is unreadable.
+  private Map<ResticId, String> find(
+      RepositorySession session, BackupListing listing, List<String> names)
+      throws StorageSystemException {
+    var found = new LinkedHashMap<ResticId, String>();
+    for (var name : names) {
+      var unreadable = ResticId.parse(name).filter(listing.unreadable()::containsKey);
+      if (unreadable.isPresent()) {
+        found.put(unreadable.get(), name);
+      } else {
+        var backup = select(context, session, listing, name);
+        found.put(backup.resticId(), "%s (%s)".formatted(backup.name(), backup.shortId()));
       }
-      SnapshotCopyTarget there;
+    }
+    return found;
+  }
+
+  /// A machine without storage can use a repository too.
+  private boolean hasState() throws StorageSystemException, IOException {
+    return Files.isWritable(context.stateDirectory(""));
+  }
+
+  /// Updates the systems that show a backup which is gone or damaged.
+  private void updateTags(RepositorySession session, BackupListing listing)
+      throws StorageSystemException, IOException {
+    var catalog = session.catalog().read();
+    var id = session.id();
+    var good =
+        listing.backups().stream()
+            .map(VolumeBackup::id)
+            .filter(backup -> !catalog.isDamaged(backup))
+            .collect(Collectors.toSet());
+    var systems =
+        catalog.lastBackups().stream()
+            .filter(last ->
+                (last.repository().equals(id) || last.address().equals(session.address()))
+                    && !good.contains(last.backup()))
+            .map(BackupCatalog.LastBackup::system)
+            .distinct()
+            .toList();
+    var configuration = context.findConfiguration("");
+    var author = context.author();
+    for (var name : systems) {
       try {
-        there = destination.open(context);
-      } catch (NotFound noPool) {
-        throw target != null
-            ? noPool
-            : new NotFound(
-                "the default system has no thin pool to restore into",
-                RemedyAction.RESTORE_BACKUP
-                    .of(repository.name(), backup.shortId())
-                    .withInstruction("to restore into a new pool, run '{command} ./new-pool'"));
-      }
-      SnapshotCopyRun.checkReadable(there.host());
-      var volumeName = volumeName(there, backup, volume);
-      if (context.dryRun()) {
-        return new RestoreReport(
-            List.of(OperationResult.dryRun(there.host().name(), backup.name(), download)), null);
-      }
-      try (var workspace = context.workspace(context.open(destination.system()).configuration())) {
-        var run = new SnapshotCopyService(context, new HashSet<>()).run(workspace);
-        var restored = download(run, repository, backup, there);
-        results.add(OperationResult.done(there.host().name(), backup.name(), describe(restored)));
-        if (volumeName.isEmpty()) {
-          var names = new VolumeNameResolver(there.host().system().basicInventory());
-          var path =
-              names.address(names.inventory().volume(restored.volume()).orElseThrow()).path();
-          return new RestoreReport(results, new StorageAddress(destination.system(), path));
-        }
-        run.applier()
-            .applyOrThrow(
-                there.host().system(),
-                new Change.CreateClone(restored.volume(), volumeName.get(), true, new TreeSet<>()));
-        results.add(
-            OperationResult.done(
-                there.host().name(), volumeName.get(), "created from " + backup.name()));
-        return new RestoreReport(results, null);
+        var listed =
+            configuration.stream()
+                .flatMap(all -> all.hosts().stream())
+                .filter(one -> one.name().equals(name))
+                .findFirst();
+        var host =
+            listed.isPresent()
+                ? context.open(configuration.orElseThrow(), listed.get())
+                : context.open("").host();
+        new LastBackupRecorder(
+                host,
+                (system, change) -> context.changes(configuration).change(system, author, change))
+            .update(session, listing);
+        context.refresh(host.name());
+      } catch (StorageSystemException | IOException failure) {
+        context.warn(
+            "the volumes of %s may still show a backup that is gone or damaged: %s"
+                .formatted(name, failure.getMessage()));
       }
     }
   }
 
-  private OperationResult dryRun(
-      ResolvedSnapshot found, ObjectStore store, String password, SnapshotCopyService copies)
-      throws StorageSystemException {
-    if (!ResticRepository.exists(store)) {
-      return found.dryRun("create the repository %s and back up all data".formatted(store.name()));
-    }
-    var repository = ResticRepository.open(store, password, context.time());
-    if (!found.snapshot().isSnapshot()) {
-      var _ = found.host().system().plan(copies.snapshotChange(found));
-      return found.dryRun("take a snapshot and back it up to " + store.name());
-    }
-    long bytes =
-        new SnapshotUploader(found.host().system(), found.inventory(), found.snapshot(), repository)
-            .dryRun();
-    return found.dryRun(
-        "read %s and upload what %s lacks".formatted(HumanFormat.bytes(bytes), store.name()));
-  }
-
-  /// Checks the name before the download, which may take hours.
-  private static Optional<String> volumeName(
-      SnapshotCopyTarget there, VolumeBackup backup, @Nullable String wanted)
-      throws StorageSystemException {
-    var name = wanted == null ? backup.volume() : wanted;
-    try {
-      var _ =
-          there
-              .host()
-              .system()
-              .plan(
-                  new Change.CreateVolume(
-                      there.pool().uuid(), name, backup.sizeBytes(), new TreeSet<>()));
-      return Optional.of(name);
-    } catch (Refused refusal) {
-      if (wanted != null) {
-        throw refusal;
-      }
-      return Optional.empty();
-    }
-  }
-
-  private SnapshotCopyResult download(
-      SnapshotCopyRun run,
-      ResticRepository repository,
-      VolumeBackup backup,
-      SnapshotCopyTarget there)
+  private <T> T audited(
+      String verb,
+      RepositorySession session,
+      String action,
+      ChangeService.UnplannedChange<T> change)
       throws StorageSystemException, IOException {
-    var title = "%s (%s) from %s".formatted(backup.name(), backup.shortId(), repository.name());
-    try (var progress = context.progress(ProgressActivity.TRANSFER)) {
-      return run.recorded(
-          "backup.restore",
-          there.host(),
-          backup.snapshotUuid(),
-          title,
-          () ->
-              new SnapshotDownloader(
-                      BackupImage.open(repository, backup, progress),
-                      there.host().system(),
-                      there.inventory(),
-                      there.pool(),
-                      progress)
-                  .download(
-                      there.copyName(backup.volumeUuid(), backup.volume(), backup.snapshot()),
-                      run.applier()),
-          done -> title + " " + describe(done));
-    }
-  }
-
-  private static String describe(SnapshotCopyResult restored) {
-    return restored.unchanged()
-        ? "the pool still has it as snapshot %s; nothing was downloaded".formatted(restored.name())
-        : "restored as snapshot %s: %s downloaded%s, all checksums match%s"
-            .formatted(
-                restored.name(),
-                HumanFormat.bytes(restored.transferredBytes()),
-                restored.base().map(", the rest from snapshot %s"::formatted).orElse(""),
-                SnapshotCopyRun.suffix(restored.warnings()));
+    var author = context.author();
+    context.requester().setAudited(true);
+    return context
+        .changes(context.findConfiguration(""))
+        .perform(
+            new AuditIntent(
+                author.actor(), author.source(), verb, session.store().name(), List.of()),
+            "%s: %s".formatted(author.reason(), action),
+            change);
   }
 }

@@ -1,52 +1,130 @@
 package io.lumeo.service.backup;
 
+import io.lumeo.agent.backup.RepositorySession;
+import io.lumeo.alerts.channel.Secret;
+import io.lumeo.alerts.channel.SecretSource;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.copies.objects.ObjectStore;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.settings.RepositorySettings;
+import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.copies.objects.ObjectStores;
-import io.lumeo.copies.objects.RateLimiter;
 import io.lumeo.copies.restic.RepositoryPassword;
-import io.lumeo.copies.restic.ResticRepository;
-import io.lumeo.service.local.LocalServiceContext;
+import io.lumeo.service.ServiceContext;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.InvalidArgument;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// The address of a backup repository, and how to open it.
+/// Selects a backup repository, and says how to open it. The options take precedence over its
+/// settings in the configuration.
 ///
-/// @param address a directory, `s3://BUCKET/PREFIX` or `s3:https://HOST/BUCKET/PREFIX`
-/// @param passwordFile null to use `passwordCommand`, or else the `RESTIC_PASSWORD*` variables
-/// @param uploadLimit in bytes per second; null for none
+/// @param repository a name from the configuration, a directory, `s3://BUCKET/PREFIX` or
+///   `s3:https://HOST/BUCKET/PREFIX`
+/// @param passwordFile null to use `passwordCommand`, the configuration, or else the
+///   `RESTIC_PASSWORD*` variables
+/// @param uploadLimit in bytes per second; null for the configured one
 /// @param includeDeleted whether to read the deleted objects of a versioned bucket
+/// @param allowsAddress whether `repository` may be anything but a configured name
 public record RepositoryOptions(
-    String address,
+    String repository,
     @Nullable Path passwordFile,
     @Nullable String passwordCommand,
     @Nullable Long uploadLimit,
-    boolean includeDeleted) {
-  /// Opens the store, which the caller closes.
-  ObjectStore openStore(LocalServiceContext context) throws StorageSystemException {
-    if (address.matches("[^/:]+@[^/]+")) {
-      throw new InvalidArgument(
-          "'%1$s' names a backup where the repository is expected; check the order of the arguments, or write ./%1$s for a directory"
-              .formatted(HumanFormat.sanitize(address)));
+    boolean includeDeleted,
+    boolean allowsAddress) {
+  /// The options of a local caller, who may specify an address.
+  public RepositoryOptions(
+      String repository,
+      @Nullable Path passwordFile,
+      @Nullable String passwordCommand,
+      @Nullable Long uploadLimit,
+      boolean includeDeleted) {
+    this(repository, passwordFile, passwordCommand, uploadLimit, includeDeleted, true);
+  }
+
+  /// Selects a configured repository. This is safe for a remote caller: the name is never used as a
+  /// path.
+  public static RepositoryOptions named(String name) {
+    return new RepositoryOptions(name, null, null, null, false, false);
+  }
+
+  /// Opens the repository's store with the configuration and catalog of a system. The caller closes
+  /// it.
+  RepositorySession open(ServiceContext context, String system)
+      throws StorageSystemException, IOException {
+    var settings =
+        resolve(
+            context
+                .findConfiguration(system)
+                .map(Configuration::allRepositories)
+                .orElse(List.of()));
+    if (passwordFile != null || passwordCommand != null) {
+      settings =
+          withPassword(
+              settings,
+              RepositoryPassword.read(passwordFile, passwordCommand, context.secrets()::variable));
     }
-    var environment = context.environment().environment();
-    return includeDeleted
-        ? ObjectStores.openIncludingDeleted(address, environment)
-        : ObjectStores.open(
-            address,
-            environment,
-            uploadLimit == null ? RateLimiter.unlimited() : RateLimiter.of(uploadLimit));
+    if (uploadLimit != null) {
+      settings = JsonRecordMapper.with(settings, "uploadLimit", Optional.of(uploadLimit));
+    }
+    return new RepositorySession(
+        settings,
+        includeDeleted,
+        context.secrets(),
+        new BackupCatalog(context.stateDirectory(system), context::warn),
+        context.time());
   }
 
-  ResticRepository open(LocalServiceContext context, ObjectStore store)
+  static RepositorySettings withPassword(RepositorySettings settings, String password) {
+    return JsonRecordMapper.with(
+        settings, "password", Optional.of(new SecretSource.Written(Secret.of(password))));
+  }
+
+  private RepositorySettings resolve(List<RepositorySettings> configured)
       throws StorageSystemException {
-    return ResticRepository.open(store, password(context), context.time());
-  }
-
-  String password(LocalServiceContext context) throws StorageSystemException {
-    return RepositoryPassword.read(
-        passwordFile, passwordCommand, context.environment().environment());
+    var shown = HumanFormat.sanitize(repository);
+    var named = configured.stream().filter(one -> one.name().equals(repository)).toList();
+    if (named.size() > 1) {
+      throw new StorageSystemException.Refused(
+          "policies use the name '%s' for different repositories; specify the address"
+              .formatted(shown));
+    }
+    if (named.size() == 1) {
+      return named.getFirst();
+    }
+    // A misspelled name must not become a new repository in the working directory.
+    if (!allowsAddress
+        || (!configured.isEmpty()
+            && repository.matches("[\\w-]+")
+            && !Files.exists(Path.of(repository, "config")))) {
+      throw new StorageSystemException.NotFound(
+          "no repository is named '%s'; configured repositories: %s%s"
+              .formatted(
+                  shown,
+                  configured.isEmpty()
+                      ? "none"
+                      : configured.stream()
+                          .map(RepositorySettings::name)
+                          .collect(Collectors.joining(", ")),
+                  allowsAddress ? "; for a directory, write ./" + shown : ""));
+    }
+    if (repository.matches("[^/:]+@[^/]+")) {
+      throw new StorageSystemException.InvalidArgument(
+          "'%1$s' names a backup where the repository is expected; check the order of the arguments, or write ./%1$s for a directory"
+              .formatted(shown));
+    }
+    var address =
+        ObjectStores.isBucket(repository)
+            ? repository
+            : Path.of(repository).toAbsolutePath().normalize().toString();
+    return configured.stream()
+        .filter(one -> one.address().equals(address) && !includeDeleted)
+        .findFirst()
+        .orElse(RepositorySettings.at(repository));
   }
 }

@@ -27,6 +27,10 @@ import java.util.Optional;
 /// @param system the SYSTEM of its addresses
 /// @param pool empty for the only thin pool there
 public record SnapshotCopyDestination(String system, Optional<String> pool) {
+  /// The only thin pool of the default system.
+  public static final SnapshotCopyDestination DEFAULT =
+      new SnapshotCopyDestination("", Optional.empty());
+
   /// Parses a target.
   ///
   /// @param retry the caller's command without its target, for suggestions

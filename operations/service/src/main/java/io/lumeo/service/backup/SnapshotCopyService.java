@@ -3,6 +3,8 @@ package io.lumeo.service.backup;
 import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.copies.SnapshotCopyResult;
+import io.lumeo.copies.backup.BackupCatalog;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.ServiceContext;
@@ -13,14 +15,11 @@ import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
-import io.lumeo.storage.naming.VolumeNameResolver;
-import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.naming.Timeline;
 import java.io.IOException;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
+import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -30,9 +29,6 @@ import org.jspecify.annotations.Nullable;
 /// @param running the copies in progress, shared by the requests of a process and thread-safe: two
 ///   for the same volume and pool would write to the same partial copy
 public record SnapshotCopyService(ServiceContext context, Set<String> running) {
-
-  private static final DateTimeFormatter UTC =
-      DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
   /// Copies a snapshot, or a new snapshot of a volume. A directory without a pool gets one.
   ///
@@ -49,7 +45,21 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
       ResolvedSnapshot found, SnapshotCopyDestination destination, @Nullable String name)
       throws StorageSystemException, IOException {
     var results = new ArrayList<OperationResult>();
+    var state = context.stateDirectory(found.names().system());
+    var catalog = new BackupCatalog(state, context::warn);
+    var directory =
+        StorageAddress.directoryOf(destination.system())
+            .map(path -> "pool " + path.toAbsolutePath().normalize());
     if (destination.needsPool()) {
+      if (catalog.read().destinations().containsKey(directory.orElseThrow())) {
+        throw new StorageSystemException.NotFound(
+            "the pool in %s, which earlier copies went to, is missing"
+                .formatted(destination.system()),
+            RemedyAction.SERVE_POOL
+                .of(destination.system())
+                .withInstruction(
+                    "check that its disk is mounted; if it is lost, create a new one with '{command}'"));
+      }
       if (context.dryRun()) {
         var description =
             "create a pool in %s and transfer all data".formatted(destination.system());
@@ -64,11 +74,17 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
       if (context.dryRun()) {
         return SnapshotCopyReport.of(found, List.of(dryRun(run(workspace), found, planned)), null);
       }
-      var source = snapshotOf(found, workspace, results);
+      if (directory.isPresent() && Files.isWritable(state)) {
+        catalog.remember(directory.get(), target.pool().uuid());
+      }
+      var snapshots =
+          new TransferSnapshots(context, found, target.pool().uuid(), run(workspace).applier());
+      var source = snapshots.take(results);
       var job = job(source, target, holder, name);
       try {
         var copied = transfer(run(workspace), job, source.snapshot());
         results.add(source.done(SnapshotCopyRun.summarize(job, copied)));
+        snapshots.delete(earlier -> Timeline.isOlder(earlier, source.snapshot()));
         var copy = job.nameOf(copied);
         var path = target.inventory().pools().size() == 1 ? copy : target.nameOf(copy);
         return SnapshotCopyReport.of(
@@ -110,7 +126,7 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
     }
   }
 
-  SnapshotCopyRun run(StateDatabaseSession workspace) throws IOException {
+  private SnapshotCopyRun run(StateDatabaseSession workspace) throws IOException {
     return new SnapshotCopyRun(workspace.changes(), workspace.recorder(), context.author());
   }
 
@@ -138,7 +154,11 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
     var target = job.to();
     var warnings = SnapshotCopyRun.planWarnings(found.host(), found.snapshot(), target);
     if (!found.snapshot().isSnapshot()) {
-      var _ = found.host().system().plan(snapshotChange(found));
+      var _ =
+          found
+              .host()
+              .system()
+              .plan(TransferSnapshots.creation(found, target.pool().uuid(), context.now()));
       return found.dryRun("take a snapshot and copy it to " + target.host().name() + warnings);
     }
     var proposal = run.dryRun(job);
@@ -150,41 +170,7 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
         found.system(), found.name(), status, SnapshotCopyRun.summarize(proposal) + warnings);
   }
 
-  /// Takes a snapshot if the source is a volume, and adds that to the results.
-  ResolvedSnapshot snapshotOf(
-      ResolvedSnapshot volume, StateDatabaseSession workspace, List<OperationResult> results)
-      throws StorageSystemException, IOException {
-    if (volume.snapshot().isSnapshot()) {
-      return volume;
-    }
-    var change = snapshotChange(volume);
-    var system = volume.host().system();
-    workspace.changes().change(system, context.author(), change).warnings().forEach(context::warn);
-    var names =
-        new VolumeNameResolver(system.inventory(), volume.names().system(), volume.system());
-    var taken = names.snapshot(change.volume() + "@" + change.name());
-    var found =
-        new ResolvedSnapshot(
-            volume.host(), volume.configuration(), names, taken, context.displayName(names, taken));
-    results.add(volume.done("took snapshot " + found.name()));
-    return found;
-  }
-
-  Change.CreateSnapshot snapshotChange(ResolvedSnapshot found) throws StorageSystemException {
-    var volume = found.snapshot();
-    var pool = found.inventory().pool(volume.pool()).orElseThrow();
-    if (!pool.isThin()) {
-      throw new StorageSystemException.Unsupported(
-          ("%s is not a thin volume, so its changed blocks are not tracked; move it to a"
-                  + " thin pool, or copy its files")
-              .formatted(found.name()));
-    }
-    var wanted = volume.name() + "-" + UTC.format(context.now());
-    var free = new SnapshotCopyTarget(found.host(), found.inventory(), pool).freeName(wanted);
-    return new Change.CreateSnapshot(volume.uuid(), free, null, false, true, new TreeSet<>());
-  }
-
-  void warnIfTaken(ResolvedSnapshot named, ResolvedSnapshot source) {
+  private void warnIfTaken(ResolvedSnapshot named, ResolvedSnapshot source) {
     if (!named.snapshot().isSnapshot()) {
       context.warn(
           "snapshot %s was created and kept; to resume the transfer, repeat the command with that snapshot"

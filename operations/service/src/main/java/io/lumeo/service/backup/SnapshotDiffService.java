@@ -103,8 +103,15 @@ public record SnapshotDiffService(
     return files;
   }
 
-  private static boolean isRepository(String system) {
-    return ObjectStores.isBucket(system)
+  private boolean isRepository(String system) throws StorageSystemException, IOException {
+    return (!system.isEmpty()
+            && context
+                .findConfiguration("")
+                .filter(all -> all.hosts().stream().noneMatch(host -> host.name().equals(system)))
+                .stream()
+                .flatMap(all -> all.allRepositories().stream())
+                .anyMatch(named -> named.name().equals(system)))
+        || ObjectStores.isBucket(system)
         || StorageAddress.directoryOf(system)
             .filter(directory ->
                 Files.isDirectory(directory.resolve("keys"))
@@ -113,7 +120,7 @@ public record SnapshotDiffService(
   }
 
   /// Ceph streams an image from its start for every backward seek, so QEMU reads that instead.
-  private static void withSnapshot(ResolvedSnapshot found, BackupAccessService.ImageAction action)
+  static void withSnapshot(ResolvedSnapshot found, BackupAccessService.ImageAction action)
       throws StorageSystemException, IOException {
     SnapshotCopyRun.checkReadable(found.host());
     var system = found.host().system();

@@ -314,7 +314,7 @@ public final class PoolConfigFiles {
     files.replace(
         files.read().stream()
             .map(it ->
-                it.file().equals("conf.d/channels.yaml")
+                it.file().matches("conf\\.d/(channels|repositories|policies)\\.yaml")
                     ? new ConfigSourceFile(it.file(), moved.apply(it.text()))
                     : it)
             .toList());
@@ -340,7 +340,7 @@ public final class PoolConfigFiles {
   /// The default configuration of a pool directory.
   ///
   /// @param directory absolute
-  static String initialText(Path directory) {
+  public static String initialText(Path directory) {
     var file = directory.resolve(FILE).toString();
     return """
     # Configures monitoring, forecasts, alerts and policies for this pool while '%6$s' serves it.

@@ -87,7 +87,10 @@ public final class HostResolver {
   public UnaryOperator<ManagedHost> installation(Configuration configuration) throws IOException {
     var installation =
         environment
-            .query(configuration, InstallationId.COMPONENT, InstallationId::in)
+            .query(
+                configuration,
+                InstallationId.COMPONENT,
+                database -> InstallationId.in(database, configuration.state()))
             .flatMap(id -> id);
     return installation.isPresent() ? installation.get()::scope : UnaryOperator.identity();
   }

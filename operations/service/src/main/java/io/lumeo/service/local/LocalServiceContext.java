@@ -11,6 +11,7 @@ import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.SecretReader;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.service.HostResults;
 import io.lumeo.service.ServiceContext;
@@ -28,6 +29,7 @@ import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -186,6 +188,43 @@ public record LocalServiceContext(
   @Override
   public FileConfigurationStore configurationStore(String system) throws IOException {
     return new FileConfigurationStore(environment, configurations().fileOf(system));
+  }
+
+  @Override
+  public Optional<Configuration> findConfiguration(String system)
+      throws StorageSystemException, IOException {
+    return isSelected(system)
+        ? locator().locate(system).configured().configuration()
+        : ConfigurationFile.readIfPresent(selector.configuration(), environment);
+  }
+
+  @Override
+  public Path stateDirectory(String system) throws StorageSystemException, IOException {
+    var configuration = findConfiguration(system);
+    if (configuration.isPresent()) {
+      return configuration.get().state();
+    }
+    return isSelected(system)
+        ? locator().locate(system).state()
+        : new HostResolver(environment).state(selector.state(), configuration);
+  }
+
+  /// Whether the request names a host, or the directory of an existing pool or cluster.
+  private boolean isSelected(String system) {
+    var directory =
+        system.isEmpty()
+            ? ConfigurationFile.selectedPool(
+                selector.configuration(), selector.directory(), environment)
+            : StorageAddress.directoryOf(system);
+    return directory
+        .map(
+            it -> PoolDirectoryLocator.containsPool(it) || PoolDirectoryLocator.containsCluster(it))
+        .orElse(!system.isEmpty() || selector.selectsSystem());
+  }
+
+  @Override
+  public SecretReader secrets() {
+    return environment.secrets();
   }
 
   @Override

@@ -132,7 +132,7 @@ public final class LocalStateSession implements ChangeService.OpenRecorder, Stat
   /// @throws IOException if the state cannot be written
   public void ensureInstallationId() throws IOException {
     if (!isAgentRunning) {
-      var _ = InstallationId.open(database, environment.random());
+      var _ = InstallationId.open(database, configuration.state(), environment.random());
     }
   }
 

@@ -18,21 +18,14 @@ import io.lumeo.configuration.syntax.ConfigScalarTypes;
 import io.lumeo.configuration.syntax.InvalidConfigValueException;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.plan.StateFileWriter;
 import java.io.IOException;
-import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.LinkOption;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 
 /// Lists, adds and removes notification channels. An edit is activated immediately.
 ///
@@ -121,7 +114,8 @@ public record ChannelService(ServiceContext context) {
           test(channel, secrets);
         }
         for (var secret : secrets.entrySet()) {
-          write(secret.getKey().file(), secret.getValue());
+          StateFileWriter.writePrivate(
+              secret.getKey().file(), secret.getValue().reveal().getBytes(StandardCharsets.UTF_8));
         }
         store.replace(
             before.sources(),
@@ -201,23 +195,5 @@ public record ChannelService(ServiceContext context) {
           "channel '%s' was not added because its test message failed: %s; correct its settings, or skip the test"
               .formatted(channel.name(), attempt.reason()));
     }
-  }
-
-  /// The file belongs to the owner of the state directory, as whom the agent runs.
-  private static void write(Path file, Secret secret) throws IOException {
-    var state = Files.createDirectories(file.resolveSibling(""));
-    try (var out =
-        Channels.newOutputStream(
-            FileChannel.open(
-                file,
-                Set.of(
-                    StandardOpenOption.CREATE_NEW,
-                    StandardOpenOption.WRITE,
-                    StandardOpenOption.SYNC),
-                PosixFilePermissions.asFileAttribute(
-                    PosixFilePermissions.fromString("rw-------"))))) {
-      out.write(secret.reveal().getBytes(StandardCharsets.UTF_8));
-    }
-    Files.setAttribute(file, "posix:owner", Files.getOwner(state), LinkOption.NOFOLLOW_LINKS);
   }
 }

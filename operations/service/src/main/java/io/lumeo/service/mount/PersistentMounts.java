@@ -14,11 +14,11 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /// The volumes that are mounted at boot: the lines of type `lumeo` in fstab.
-record PersistentMounts(FstabFile fstab) {
-  static final PersistentMounts SYSTEM =
-      new PersistentMounts(new FstabFile(Path.of("/etc/fstab"), "lumeo"));
+public record PersistentMounts(FstabFile fstab) {
+  static final PersistentMounts SYSTEM = new PersistentMounts(FstabFile.SYSTEM);
 
   private static final Path MOUNT_HELPER = Path.of("/sbin/mount.lumeo");
 
@@ -34,12 +34,60 @@ record PersistentMounts(FstabFile fstab) {
   /// @param address valid in any working directory
   void add(StorageAddress address, Attachment attachment, Path mountPoint, List<String> options)
       throws IOException {
+    add(address, attachment.id(), StorageUnits.serving(attachment), mountPoint, options);
+  }
+
+  /// Adds the line of a recovered volume, whose server need not run.
+  ///
+  /// @param directory of its pool or gateway
+  /// @return false if fstab mounts another volume there
+  /// @throws IOException if the caller is not root, or fstab cannot be written
+  public static boolean restore(
+      StorageAddress address,
+      String uuid,
+      Optional<Path> directory,
+      Path mountPoint,
+      List<String> options,
+      Consumer<String> warnings)
+      throws IOException {
+    var present = SYSTEM.at(mountPoint.toString());
+    if (present.isPresent() && !present.get().source().equals(address.toString())) {
+      return false;
+    }
+    VolumeMounter.requireRoot();
+    linkMountHelper(warnings);
+    Files.createDirectories(mountPoint);
+    var units =
+        directory.isEmpty()
+            ? List.<String>of()
+            : StorageUnits.serving(
+                directory.get().toRealPath(), Files.getOwner(directory.get()).getName());
+    SYSTEM.add(address, uuid, units, mountPoint, options);
+    return true;
+  }
+
+  /// The options of a line without those that belong to its machine.
+  public static List<String> userOptions(List<String> options) {
+    return options.stream()
+        .filter(option ->
+            Stream.of(UUID_OPTION, "x-systemd.after=lumeo", "config=")
+                .noneMatch(option::startsWith))
+        .toList();
+  }
+
+  private void add(
+      StorageAddress address,
+      String uuid,
+      List<String> units,
+      Path mountPoint,
+      List<String> options)
+      throws IOException {
     var all = new LinkedHashSet<>(options);
-    all.addAll(List.of("_netdev", "nofail", UUID_OPTION + attachment.id()));
+    all.addAll(List.of("_netdev", "nofail", UUID_OPTION + uuid));
     if (options.stream().noneMatch(option -> option.startsWith(TIMEOUT_OPTION))) {
       all.add(TIMEOUT_OPTION + "1h");
     }
-    StorageUnits.serving(attachment).forEach(unit -> all.add("x-systemd.after=" + unit));
+    units.forEach(unit -> all.add("x-systemd.after=" + unit));
     fstab.put(address.toString(), mountPoint.toString(), List.copyOf(all));
     reloadSystemd();
   }
@@ -47,14 +95,7 @@ record PersistentMounts(FstabFile fstab) {
   /// Makes sure that `mount` finds its helper, which only a package installs, and warns if nothing
   /// starts the volume's server at boot.
   static void prepareBoot(Attachment attachment, Consumer<String> warnings) throws IOException {
-    var launcher = System.getProperty("lumeo.command");
-    if (launcher != null && Files.notExists(MOUNT_HELPER)) {
-      var program = Path.of(launcher).toRealPath().resolveSibling(MOUNT_HELPER.getFileName());
-      Files.deleteIfExists(MOUNT_HELPER); // a link to an installation that is gone
-      Files.createSymbolicLink(MOUNT_HELPER, program);
-      warnings.accept(
-          "linked %s to %s, which root now runs at boot".formatted(MOUNT_HELPER, program));
-    }
+    linkMountHelper(warnings);
     var units = StorageUnits.serving(attachment);
     if (!units.isEmpty() && !isAnyEnabled(units)) {
       warnings.accept(
@@ -114,6 +155,17 @@ record PersistentMounts(FstabFile fstab) {
   private static void reloadSystemd() throws IOException {
     if (ExternalToolRunner.hasSystemd()) {
       new ExternalToolRunner().runChecked("systemd", List.of("systemctl", "daemon-reload"));
+    }
+  }
+
+  private static void linkMountHelper(Consumer<String> warnings) throws IOException {
+    var launcher = System.getProperty("lumeo.command");
+    if (launcher != null && Files.notExists(MOUNT_HELPER)) {
+      var program = Path.of(launcher).toRealPath().resolveSibling(MOUNT_HELPER.getFileName());
+      Files.deleteIfExists(MOUNT_HELPER); // a link to an installation that is gone
+      Files.createSymbolicLink(MOUNT_HELPER, program);
+      warnings.accept(
+          "linked %s to %s, which root now runs at boot".formatted(MOUNT_HELPER, program));
     }
   }
 }

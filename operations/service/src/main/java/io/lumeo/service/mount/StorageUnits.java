@@ -11,6 +11,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /// Names the systemd units that attached volumes depend on.
 public final class StorageUnits {
@@ -43,14 +44,16 @@ public final class StorageUnits {
 
   /// The units that may start an attachment's server at boot. They need not exist.
   static List<String> serving(Attachment attachment) {
-    if (attachment.directory() == null) {
-      return List.of();
-    }
-    var directory = Path.of(attachment.directory());
+    return attachment.directory() == null
+        ? List.of()
+        : serving(Path.of(attachment.directory()), attachment.owner());
+  }
+
+  static List<String> serving(Path directory, @Nullable String owner) {
     if (GatewayDirectory.at(directory).isPresent()) {
       return List.of(GATEWAY);
     }
-    return PACKAGE_USER.equals(attachment.owner())
+    return PACKAGE_USER.equals(owner)
         ? List.of(SERVER, ofPool(directory))
         : List.of(ofPool(directory));
   }

@@ -60,7 +60,10 @@ final class PolicyFormatter {
     var lines = new ArrayList<String>();
     for (var settings : policy.backups()) {
       var texts = new ArrayList<String>();
-      texts.add(settings.repository() + ", " + settings.schedule().orElse("after each snapshot"));
+      texts.add(
+          settings.repository().address()
+              + ", "
+              + settings.schedule().orElse("after each snapshot"));
       texts.add("keeps " + String.join(", ", settings.retention().describe()));
       texts.add(
           "verification %s%s"

@@ -1,6 +1,8 @@
 package io.lumeo.service.policy;
 
+import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.backup.UnownedCopies;
 import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.runs.AutoExtendCandidate;
 import io.lumeo.agent.runs.AutoExtendExplanation;
@@ -9,11 +11,13 @@ import io.lumeo.agent.runs.JobRunReport;
 import io.lumeo.agent.runs.ManualPolicyRun;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionExplanation;
+import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.HostResults;
 import io.lumeo.service.OperationResult;
+import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
@@ -35,7 +39,8 @@ public record PolicyRunService(ServiceContext context) {
   /// An object that a growth rule covers, and the current decision.
   public record GrowthStatus(AutoExtendCandidate item, AutoExtendExplanation explanation) {}
 
-  /// Runs the hooks and snapshots of a policy, and then its retention.
+  /// Runs the hooks and snapshots of a policy, its retention, and then its backups. Replication is
+  /// left to the agent, but an unusable destination is a failure.
   ///
   /// @throws StorageSystemException if the policy does not exist
   /// @throws IOException if the configuration or the state database cannot be read
@@ -51,16 +56,70 @@ public record PolicyRunService(ServiceContext context) {
               configuration,
               host -> {
                 var inventory = host.system().basicInventory();
-                var ended =
-                    ManualPolicyRun.run(workspace.runContext(host, inventory), policy, inventory);
+                var run = workspace.runContext(host, inventory);
+                var ended = ManualPolicyRun.run(run, policy, inventory);
                 selected.addAndGet(ended.selected());
-                return Stream.concat(
-                        results(host, "snapshot.create", ended.created()),
-                        results(host, "snapshot.delete", ended.deleted()))
-                    .toList();
+                var all = new ArrayList<OperationResult>();
+                results(host, "snapshot.create", ended.created()).forEach(all::add);
+                results(host, "snapshot.delete", ended.deleted()).forEach(all::add);
+                if (ended.selected() > 0) {
+                  all.addAll(transfer(run, policy));
+                }
+                return all;
               });
       return new PolicyRunResult(selected.get(), results);
     }
+  }
+
+  private List<OperationResult> transfer(JobRunContext run, ResolvedPolicy policy)
+      throws IOException {
+    var results = new ArrayList<OperationResult>();
+    for (var settings : policy.settings().backups()) {
+      if (context.dryRun()) {
+        results.add(
+            OperationResult.dryRun(
+                    run.name(), settings.name(), "back up to " + settings.repository().address())
+                .withVerb("backup.create"));
+      } else {
+        try (var progress = context.progress(ProgressActivity.TRANSFER)) {
+          results(
+                  run.host(),
+                  "backup.create",
+                  ManualPolicyRun.backUp(run, policy, settings, progress, context::warn))
+              .forEach(results::add);
+        }
+      }
+    }
+    for (var copies : policy.settings().copies()) {
+      try {
+        new PolicyDestinations(context, run.configuration(), policy)
+            .unownedCopies(copies)
+            .flatMap(UnownedCopies::warning)
+            .ifPresent(context::warn);
+      } catch (StorageSystemException failure) {
+        results.add(
+            OperationResult.of(run.name(), copies.to(), new JobActionResult.Failed(failure))
+                .withVerb(SnapshotCopyRun.VERB));
+      }
+    }
+    return results;
+  }
+
+  /// What a policy has taken over at one destination.
+  ///
+  /// @param count of backups or replicated snapshots
+  public record Adoption(String destination, int count) {}
+
+  /// Puts the backups and replicated snapshots of an installation with the same identity under a
+  /// policy's retention, after confirmation.
+  ///
+  /// @throws StorageSystemException if the policy does not exist or a destination is inaccessible
+  /// @throws IOException if the caller declines or the audit log cannot be written
+  public List<Adoption> adopt(String id) throws StorageSystemException, IOException {
+    var configuration = context.configuration();
+    return new PolicyDestinations(
+            context, configuration, ResolvedPolicy.of(configuration.policy(id)))
+        .adopt();
   }
 
   /// Whether each snapshot is kept and why, by one policy or by all.

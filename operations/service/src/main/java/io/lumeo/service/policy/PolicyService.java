@@ -302,7 +302,8 @@ public record PolicyService(ServiceContext context) {
             settings.title(),
             settings.keep(),
             settings.retention(),
-            settings.paused());
+            settings.paused(),
+            settings.backups());
     return new ResolvedVolumes(
         store, change, systems.values().stream().map(VolumeNameResolver::inventory).toList());
   }

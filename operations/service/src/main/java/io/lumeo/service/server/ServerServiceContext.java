@@ -11,6 +11,7 @@ import io.lumeo.agent.monitoring.AgentMonitoring;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.SecretReader;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.service.HostResults;
 import io.lumeo.service.ServiceContext;
@@ -24,6 +25,7 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -120,6 +122,21 @@ public record ServerServiceContext(
   @Override
   public ConfigurationStore configurationStore(String system) {
     return new AgentConfigurationStore(managed(), author.actor());
+  }
+
+  @Override
+  public Optional<Configuration> findConfiguration(String system) {
+    return systems.managed().map(AgentFacade::configuration);
+  }
+
+  @Override
+  public Path stateDirectory(String system) {
+    return managed().configuration().state();
+  }
+
+  @Override
+  public SecretReader secrets() {
+    return managed().state().secrets();
   }
 
   @Override

@@ -10,42 +10,41 @@ import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.naming.VolumeTags;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class BackupServiceTest extends ServiceFixture {
   private RepositoryOptions options;
   private BackupService backups;
-  private RepositoryService repository;
 
   @BeforeEach
   void open() {
     options =
         new RepositoryOptions(
             directory.resolve("repository").toString(), null, "echo secret", null, false);
-    backups = new BackupService(context, options);
-    repository = new RepositoryService(context, options);
+    backups = new BackupService(context);
   }
 
   @Test
   void aDryRunCreatesNeitherARepositoryNorASnapshot() throws Exception {
     isDryRun = true;
 
-    assertThat(backups.create(at("db"), null))
+    assertThat(backups.create(options, at("db"), null).results())
         .map(OperationResult::status)
         .containsExactly(OperationResult.Status.DRY_RUN);
 
-    assertThat(Path.of(options.address())).doesNotExist();
+    assertThat(Path.of(options.repository())).doesNotExist();
     assertThat(names("a").inventory().volumes()).hasSize(1);
   }
 
   @Test
   void aDryRunRestoresNothing() throws Exception {
-    backups.create(at("db"), null);
+    backups.create(options, at("db"), null);
     var before = names("b").inventory().volumes();
     isDryRun = true;
 
-    assertThat(backups.restore("db@latest", "b", null).results())
+    assertThat(backups.restore(options, "db@latest", on("b"), null).results())
         .map(OperationResult::status)
         .containsExactly(OperationResult.Status.DRY_RUN);
 
@@ -54,38 +53,44 @@ class BackupServiceTest extends ServiceFixture {
 
   @Test
   void aRestoreCreatesTheVolumeOnlyUnderAFreeName() throws Exception {
-    backups.create(at("db"), null);
+    backups.create(options, at("db"), null);
     assertThat(VolumeTags.lastBackupIn(names("a").volume("db").tags())).isPresent();
 
-    assertThat(backups.restore("db@latest", "b", null).snapshot()).isNull();
+    assertThat(backups.restore(options, "db@latest", on("b"), null).snapshot()).isNull();
     assertThat(names("b").volume("db").sizeBytes()).isEqualTo(64 * MIB);
-    assertThat(backups.restore("db@latest", "a", null).snapshot()).isNotNull();
-    assertThatThrownBy(() -> backups.restore("db@latest", "a", "db")).isInstanceOf(Refused.class);
+    assertThat(backups.restore(options, "db@latest", on("a"), null).snapshot()).isNotNull();
+    assertThatThrownBy(() -> backups.restore(options, "db@latest", on("a"), "db"))
+        .isInstanceOf(Refused.class);
   }
 
   @Test
   void aBackupNameIsNotTakenForARepository() {
     var swapped = new RepositoryOptions("db@monday", null, "echo secret", null, false);
 
-    assertThatThrownBy(() -> new BackupService(context, swapped).restore("./backups", null, null))
+    assertThatThrownBy(
+            () -> backups.restore(swapped, "./backups", SnapshotCopyDestination.DEFAULT, null))
         .hasMessageContaining("order of the arguments");
   }
 
   @Test
   void forgettingNeedsConfirmation() throws Exception {
-    backups.create(at("db"), null);
+    backups.create(options, at("db"), null);
     declines = true;
-    assertThatThrownBy(() -> repository.forget(List.of("db@latest")))
+    assertThatThrownBy(() -> backups.forget(options, List.of("db@latest")))
         .isInstanceOf(ConfirmationDeclinedException.class);
-    assertThat(repository.list().backups()).hasSize(1);
+    assertThat(backups.list(options).backups()).hasSize(1);
 
     declines = false;
-    repository.forget(List.of("db@latest"));
+    backups.forget(options, List.of("db@latest"));
 
-    assertThat(repository.list().backups()).isEmpty();
+    assertThat(backups.list(options).backups()).isEmpty();
     assertThat(directory.resolve("audit.jsonl"))
         .content()
         .contains("backup.create", "backup.forget")
         .doesNotContain("secret");
+  }
+
+  private static SnapshotCopyDestination on(String system) {
+    return new SnapshotCopyDestination(system, Optional.empty());
   }
 }

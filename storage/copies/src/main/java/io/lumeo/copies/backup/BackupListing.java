@@ -9,20 +9,25 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Damaged;
 import io.lumeo.storage.StorageSystemException.NotFound;
 import io.lumeo.storage.StorageSystemException.Refused;
+import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.LinkedHashMap;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /// The volume backups in a repository.
 ///
 /// @param repository its display name
-/// @param backups oldest first
+/// @param backups by date; [VolumeBackup#timeline] gives their true order
 /// @param unreadable an error message for each damaged snapshot file, by its ID
 public record BackupListing(
-    String repository, List<VolumeBackup> backups, Map<ResticId, String> unreadable) {
+    String repository,
+    List<VolumeBackup> backups,
+    Map<ResticId, String> unreadable,
+    Instant listedAt) {
   private static final Pattern ID_PREFIX = Pattern.compile("[0-9a-f]{4,64}");
 
   /// Lists the backups, without the other snapshots in the repository.
@@ -31,18 +36,25 @@ public record BackupListing(
   public static BackupListing read(ResticRepository repository) throws StorageSystemException {
     var listing = repository.snapshots();
     return new BackupListing(
-        repository.name(), backupsIn(listing.snapshots()), listing.unreadable());
+        repository.name(), backupsIn(listing.snapshots()), listing.unreadable(), repository.now());
   }
 
   static List<VolumeBackup> backupsIn(List<ResticSnapshot> snapshots) {
     return snapshots.stream().flatMap(snapshot -> VolumeBackup.of(snapshot).stream()).toList();
   }
 
+  /// The listing with only some of its backups.
+  public BackupListing filter(Predicate<VolumeBackup> filter) {
+    return new BackupListing(
+        repository, backups.stream().filter(filter).toList(), unreadable, listedAt);
+  }
+
   /// Finds a backup.
   ///
   /// @param name `VOLUME@SNAPSHOT`, `VOLUME@latest`, or the beginning of an ID
   /// @throws NotFound if nothing matches
-  /// @throws Refused if several match, as when different volumes have had the name
+  /// @throws Refused if several match, as when different volumes have had the name, or if the
+  ///   answer depends on a wrong clock
   /// @throws Damaged if it may be among the unreadable ones
   public VolumeBackup find(String name) throws StorageSystemException {
     var found =
@@ -57,11 +69,7 @@ public record BackupListing(
               .formatted(HumanFormat.sanitize(name), unreadable.values().iterator().next()));
     }
     if (found.isEmpty()) {
-      var latest = new LinkedHashMap<String, VolumeBackup>();
-      backups.stream()
-          .filter(backup -> name.equals(backup.volume() + "@latest"))
-          .forEach(backup -> latest.put(backup.volumeUuid(), backup));
-      found = List.copyOf(latest.values());
+      found = latest(name);
     }
     if (found.isEmpty()) {
       throw new NotFound(
@@ -86,5 +94,25 @@ public record BackupListing(
                       .collect(Collectors.joining(", "))));
     }
     return found.getFirst();
+  }
+
+  /// The newest backup of each volume that has had the name, and of each writer that has diverged.
+  private List<VolumeBackup> latest(String name) throws Refused {
+    var histories =
+        backups.stream()
+            .filter(backup -> name.equals(backup.volume() + "@latest"))
+            .collect(Collectors.groupingBy(VolumeBackup::history));
+    var latest = new ArrayList<VolumeBackup>();
+    for (var history : histories.values()) {
+      for (var head : BackupVersion.heads(history, VolumeBackup::version)) {
+        VolumeBackup.timeline(
+                history.stream()
+                    .filter(backup -> backup.version().writer().equals(head.version().writer()))
+                    .toList())
+            .newestBefore(Instant.MAX, listedAt, VolumeBackup::name)
+            .ifPresent(latest::add);
+      }
+    }
+    return latest;
   }
 }

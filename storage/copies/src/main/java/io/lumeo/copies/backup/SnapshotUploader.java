@@ -17,14 +17,16 @@ import io.lumeo.storage.StorageSystemException.Damaged;
 import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.naming.Timeline;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Backs up one snapshot of any storage system. Not thread-safe.
@@ -47,8 +49,25 @@ public final class SnapshotUploader {
   /// @param name the snapshot name to record
   /// @param policy see [VolumeBackup#policy]
   /// @param retention the Object Lock to set on everything that the backup needs; or null
+  /// @param provenance null for a backup of the data alone, which no installation owns
   public record UploadOptions(
-      String name, @Nullable String policy, @Nullable ObjectLockRequest retention) {}
+      String name,
+      @Nullable String policy,
+      @Nullable ObjectLockRequest retention,
+      @Nullable Provenance provenance) {
+    /// The options without a provenance.
+    public UploadOptions(
+        String name, @Nullable String policy, @Nullable ObjectLockRequest retention) {
+      this(name, policy, retention, null);
+    }
+  }
+
+  /// The installation behind a backup.
+  ///
+  /// @param isKnown whether a backup can be the base. A clone of the pool may have backed up other
+  ///   data under the same UUIDs
+  public record Provenance(
+      BackupVersion version, RecoveryManifest manifest, Predicate<BackupVersion> isKnown) {}
 
   /// The result of an upload.
   ///
@@ -104,7 +123,7 @@ public final class SnapshotUploader {
   /// @throws StorageSystemException if the source or the repository cannot be queried
   public long dryRun() throws StorageSystemException {
     try (var writer = SnapshotWriter.open(repository, ProgressMonitor.none())) {
-      return VolumeRange.totalBytes(plan(writer).toRead());
+      return VolumeRange.totalBytes(plan(writer, _ -> true).toRead());
     }
   }
 
@@ -114,7 +133,8 @@ public final class SnapshotUploader {
   public UploadResult upload(UploadOptions options, ProgressMonitor progress)
       throws StorageSystemException {
     try (var writer = SnapshotWriter.open(repository, progress)) {
-      var plan = plan(writer);
+      var provenance = options.provenance();
+      var plan = plan(writer, version -> provenance == null || provenance.isKnown().test(version));
       var table = plan.table();
       long readBytes = VolumeRange.totalBytes(plan.toRead());
       SlotReader.read(
@@ -127,7 +147,7 @@ public final class SnapshotUploader {
       var volume = VolumeBackup.sanitizeName(SnapshotCopier.volumeName(inventory, snapshot));
       var saved =
           writer.commit(
-              saveTree(writer, plan, volume),
+              saveTree(writer, plan, volume, provenance),
               SnapshotCopier.takenAt(snapshot),
               hostOf(source),
               "/" + volume + BackupImage.SUFFIX,
@@ -140,7 +160,8 @@ public final class SnapshotUploader {
     }
   }
 
-  private UploadPlan plan(SnapshotWriter writer) throws StorageSystemException {
+  private UploadPlan plan(SnapshotWriter writer, Predicate<BackupVersion> isKnown)
+      throws StorageSystemException {
     firstLayout.requireHeap();
     var mapped =
         source.delta(snapshot.uuid(), null).alignedToSectors(snapshot.sizeBytes()).written();
@@ -149,7 +170,7 @@ public final class SnapshotUploader {
         VolumeRange.subtract(mapped, unmodified).isEmpty()
             ? Long.valueOf(VolumeRange.totalBytes(unmodified))
             : null;
-    var base = base(writer).orElse(null);
+    var base = base(writer, isKnown).orElse(null);
     if (base == null) {
       return new UploadPlan(new SlotTable(firstLayout), mapped, unmodifiedBytes, null);
     }
@@ -172,11 +193,12 @@ public final class SnapshotUploader {
   }
 
   /// The backup closest in time whose snapshot still exists and whose list of blobs is intact.
-  private Optional<BackupImage> base(SnapshotWriter writer) throws StorageSystemException {
+  private Optional<BackupImage> base(SnapshotWriter writer, Predicate<BackupVersion> isKnown)
+      throws StorageSystemException {
     var takenAt = SnapshotCopier.takenAt(snapshot);
     var candidates =
         BackupListing.backupsIn(writer.snapshots()).stream()
-            .filter(this::canBeBase)
+            .filter(backup -> isKnown.test(backup.version()) && canBeBase(backup))
             .sorted(
                 Comparator.comparing(backup -> Duration.between(backup.takenAt(), takenAt).abs()))
             .toList();
@@ -228,7 +250,8 @@ public final class SnapshotUploader {
     return changed;
   }
 
-  private ResticId saveTree(SnapshotWriter writer, UploadPlan plan, String volume)
+  private ResticId saveTree(
+      SnapshotWriter writer, UploadPlan plan, String volume, @Nullable Provenance provenance)
       throws StorageSystemException {
     var layout = plan.table().layout();
     for (int length : plan.table().holeLengths()) {
@@ -243,12 +266,17 @@ public final class SnapshotUploader {
                 SectorSizes.ofContent(source, snapshot),
                 plan.unmodifiedBytes()));
     writer.save(metadata, _ -> {});
-    return writer.saveTree(
-        List.of(
-            TreeNode.file(
-                volume + BackupImage.SUFFIX, layout.sizeBytes(), plan.table().toContent()),
-            TreeNode.file(ImageMetadata.FILE, metadata.length, List.of(ResticId.of(metadata)))),
-        SnapshotCopier.takenAt(snapshot));
+    var files =
+        new ArrayList<>(
+            List.of(
+                TreeNode.file(
+                    volume + BackupImage.SUFFIX, layout.sizeBytes(), plan.table().toContent()),
+                TreeNode.file(
+                    ImageMetadata.FILE, metadata.length, List.of(ResticId.of(metadata)))));
+    if (provenance != null) {
+      files.add(provenance.manifest().save(writer));
+    }
+    return writer.saveTree(files, SnapshotCopier.takenAt(snapshot));
   }
 
   private List<String> tags(UploadOptions options, String volume, SlotTable table) {
@@ -260,12 +288,17 @@ public final class SnapshotUploader {
     values.put(VolumeBackup.SIZE, snapshot.sizeBytes());
     values.put(
         VolumeBackup.DATA, VolumeRange.totalBytes(table.layout().rangesOf(table.dataSlots())));
+    values.put(VolumeBackup.HISTORY, VolumeBackup.historyOf(inventory, snapshot));
+    Timeline.sequenceOf(snapshot)
+        .ifPresent(sequence -> values.put(VolumeBackup.SEQUENCE, sequence));
     if (options.policy() != null) {
       values.put(VolumeBackup.POLICY, options.policy());
     }
-    return Stream.concat(
-            Stream.of("lumeo"),
-            values.entrySet().stream().map(tag -> tag.getKey() + "=" + tag.getValue()))
-        .toList();
+    var tags = new ArrayList<>(List.of("lumeo"));
+    values.forEach((name, value) -> tags.add(name + "=" + value));
+    if (options.provenance() != null) {
+      tags.addAll(options.provenance().version().tags());
+    }
+    return tags;
   }
 }

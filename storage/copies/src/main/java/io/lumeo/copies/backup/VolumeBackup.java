@@ -1,13 +1,23 @@
 package io.lumeo.copies.backup;
 
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.restic.ResticId;
 import io.lumeo.copies.restic.ResticSnapshot;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.Timeline;
+import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// The backup of a volume's snapshot: a restic snapshot with Lumeo's tags.
@@ -18,6 +28,8 @@ import org.jspecify.annotations.Nullable;
 /// @param dataBytes the size without holes, before compression and deduplication
 /// @param policy the ID of the policy's backups that it belongs to; null for a manual backup
 /// @param tree the ID of its content, in hexadecimal
+/// @param history the UUID of the volume, or of the one that it was recovered from
+/// @param sequence orders the snapshots of one volume without a clock; null if its system has none
 public record VolumeBackup(
     String id,
     String host,
@@ -29,7 +41,10 @@ public record VolumeBackup(
     long sizeBytes,
     long dataBytes,
     @Nullable String policy,
-    String tree) {
+    String tree,
+    String history,
+    @Nullable Long sequence,
+    BackupVersion version) {
   static final String VOLUME = "lumeo.volume";
   static final String SNAPSHOT = "lumeo.snapshot";
   static final String VOLUME_UUID = "lumeo.volume-uuid";
@@ -37,6 +52,8 @@ public record VolumeBackup(
   static final String SIZE = "lumeo.size";
   static final String DATA = "lumeo.data";
   static final String POLICY = "lumeo.policy";
+  static final String HISTORY = "lumeo.history";
+  static final String SEQUENCE = "lumeo.sequence";
 
   static final int SHORT_ID_LENGTH = 8;
   private static final int MAX_NAME_LENGTH = 127;
@@ -60,10 +77,49 @@ public record VolumeBackup(
               snapshot.tag(SIZE).filter(NUMBER.asMatchPredicate()).map(Long::valueOf).orElseThrow(),
               snapshot.tag(DATA).filter(NUMBER.asMatchPredicate()).map(Long::valueOf).orElseThrow(),
               snapshot.tag(POLICY).map(VolumeBackup::sanitizeName).orElse(null),
-              snapshot.tree().toString()));
+              snapshot.tree().toString(),
+              snapshot
+                  .tag(HISTORY)
+                  .or(() -> snapshot.tag(VOLUME_UUID))
+                  .filter(UUID.asMatchPredicate())
+                  .orElseThrow(),
+              snapshot
+                  .tag(SEQUENCE)
+                  .filter(NUMBER.asMatchPredicate())
+                  .map(Long::valueOf)
+                  .orElse(null),
+              BackupVersion.of(snapshot)));
     } catch (NoSuchElementException _) {
       return Optional.empty();
     }
+  }
+
+  /// The [#history] of a volume's backups.
+  public static String historyOf(Volume volume) {
+    return VolumeTags.backupHistoryIn(volume.tags()).orElse(volume.uuid());
+  }
+
+  /// The [#history] of a snapshot's backup.
+  public static String historyOf(Inventory inventory, Volume snapshot) {
+    var origin = SnapshotCopier.originOf(snapshot);
+    return inventory.volume(origin).map(VolumeBackup::historyOf).orElse(origin);
+  }
+
+  /// Orders the backups of one history. Sequences are comparable only within one writer and volume.
+  public static Timeline<VolumeBackup> timeline(Collection<VolumeBackup> backups) {
+    Function<List<VolumeBackup>, Timeline<VolumeBackup>> bySequence =
+        part ->
+            Timeline.of(
+                part, backup -> Optional.ofNullable(backup.sequence), VolumeBackup::takenAt);
+    return backups.stream()
+        .collect(Collectors.groupingBy(backup -> backup.version.writer() + backup.volumeUuid))
+        .values()
+        .stream()
+        .sorted(
+            Comparator.comparingLong(part ->
+                part.stream().mapToLong(backup -> backup.version.depth()).max().orElseThrow()))
+        .map(bySequence)
+        .reduce(bySequence.apply(List.of()), Timeline::followedBy);
   }
 
   /// The display name: `photos@monday`.

@@ -213,7 +213,8 @@ public final class ResticRepository {
     return key;
   }
 
-  Instant now() {
+  /// The time by the clock that it was opened with.
+  public Instant now() {
     return clock.instant();
   }
 

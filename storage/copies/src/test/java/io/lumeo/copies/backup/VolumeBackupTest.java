@@ -161,8 +161,9 @@ class VolumeBackupTest {
     var both =
         new BackupListing(
             "it",
-            List.of(tuesday, JsonRecordMapper.with(tuesday, "volumeUuid", "other")),
-            Map.of());
+            List.of(tuesday, JsonRecordMapper.with(tuesday, "history", "other")),
+            Map.of(),
+            listing.listedAt());
 
     assertThatThrownBy(() -> both.find("home@latest"))
         .isInstanceOf(Refused.class)

@@ -5,12 +5,10 @@ import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeParseException;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -21,16 +19,13 @@ import java.util.stream.Stream;
 /// `photos@2026-12-24`. A day means the newest snapshot at the end of that day. A real name wins
 /// over a time.
 ///
-/// Snapshots are ordered by their [sequence][Volume.Attributes#sequence] where they have one. A
-/// selection that depends on an implausible date is refused.
+/// [Timeline] decides which snapshot is newer.
 ///
 /// On a system that holds copies of a volume's snapshots but not the volume, its name selects among
 /// the copies.
 ///
 /// @param now in the zone whose days are meant
 public record SnapshotSelector(VolumeNameResolver names, ZonedDateTime now) {
-  /// How far the clocks of two hosts may differ.
-  private static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(5);
 
   /// The snapshot that the [path][StorageAddress#path] of an address selects.
   ///
@@ -57,16 +52,11 @@ public record SnapshotSelector(VolumeNameResolver names, ZonedDateTime now) {
     return selector.equals("latest") || selector.equals("yesterday") || isDay(selector);
   }
 
-  /// Whether a date is so far ahead that one of the two clocks must be wrong.
-  public static boolean isInFuture(Instant date, Instant now) {
-    return date.isAfter(now.plus(CLOCK_TOLERANCE));
-  }
-
   private static boolean isDay(String selector) {
     return selector.matches("\\d{4}-\\d\\d-\\d\\d");
   }
 
-  /// The volume's readable snapshots, oldest first.
+  /// The volume's readable snapshots.
   private List<Volume> snapshotsOf(String volume) throws StorageSystemException {
     var snapshots =
         names.isVolumeOrSnapshot(volume)
@@ -74,25 +64,9 @@ public record SnapshotSelector(VolumeNameResolver names, ZonedDateTime now) {
             : copiesOf(volume);
     var readable = snapshots.filter(SnapshotSelector::isReadable).toList();
     var uuids = readable.stream().map(Volume::uuid).collect(Collectors.toSet());
-    var distinct =
-        readable.stream()
-            .filter(one -> VolumeTags.copySourceIn(one.tags()).filter(uuids::contains).isEmpty())
-            .toList();
-    return distinct.stream().sorted(order(distinct)).toList();
-  }
-
-  private static Comparator<Volume> order(List<Volume> all) {
-    var byDate = Comparator.comparing(SnapshotSelector::takenAt).thenComparing(Volume::name);
-    boolean haveSequence =
-        all.stream()
-            .allMatch(one ->
-                one.attributes().sequence() != null
-                    && one.kind() == all.getFirst().kind()
-                    && VolumeTags.copySourceIn(one.tags()).isEmpty());
-    return haveSequence
-        ? Comparator.comparing((Volume one) -> Objects.requireNonNull(one.attributes().sequence()))
-            .thenComparing(byDate)
-        : byDate;
+    return readable.stream()
+        .filter(one -> VolumeTags.copySourceIn(one.tags()).filter(uuids::contains).isEmpty())
+        .toList();
   }
 
   private Stream<Volume> copiesOf(String volume) throws StorageSystemException {
@@ -147,38 +121,16 @@ public record SnapshotSelector(VolumeNameResolver names, ZonedDateTime now) {
           "%s has no snapshot".formatted(names.address(names.volumeOrSnapshot(volume)).quoted()),
           RemedyAction.CREATE_SNAPSHOT.of().withInstruction("create one with '{command}'"));
     }
-    checkDates(cutoff, cutoff.equals(Instant.MAX) ? List.of(all.getLast()) : all);
-    return all.reversed().stream()
-        .filter(snapshot -> takenAt(snapshot).isBefore(cutoff))
-        .findFirst()
+    var timeline = Timeline.ofSnapshots(all);
+    var oldest = timeline.oldestFirst().getFirst();
+    return timeline
+        .newestBefore(cutoff, now.toInstant(), one -> names.address(one).quoted())
         .orElseThrow(() ->
             new StorageSystemException.NotFound(
                 "%s has no snapshot that old; its oldest is %s, from %s"
                     .formatted(
                         HumanFormat.sanitize(volume),
-                        names.address(all.getFirst()).quoted(),
-                        LocalDate.ofInstant(takenAt(all.getFirst()), now.getZone()))));
-  }
-
-  /// Refuses a date in the future, and dates that contradict the order of creation across `cutoff`.
-  private void checkDates(Instant cutoff, List<Volume> oldestFirst)
-      throws StorageSystemException.Refused {
-    boolean isPastEnd = false;
-    for (var snapshot : oldestFirst) {
-      var date = takenAt(snapshot);
-      if (isInFuture(date, now.toInstant())) {
-        throw new StorageSystemException.Refused(
-            "the selection is ambiguous, because %s is dated in the future (%s); check the clock, and select the snapshot by name"
-                .formatted(names.address(snapshot).quoted(), date));
-      }
-      if (isPastEnd && date.isBefore(cutoff)) {
-        throw new StorageSystemException.Refused(
-            ("the selection is ambiguous, because %s is dated before an older snapshot (the"
-                    + " timestamps are out of order); check the clock, and select the snapshot by"
-                    + " name")
-                .formatted(names.address(snapshot).quoted()));
-      }
-      isPastEnd = !date.isBefore(cutoff);
-    }
+                        names.address(oldest).quoted(),
+                        LocalDate.ofInstant(takenAt(oldest), now.getZone()))));
   }
 }

@@ -1,5 +1,6 @@
 package io.lumeo.storage.naming;
 
+import io.lumeo.common.Sha256;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageSystemException.Refused;
@@ -52,10 +53,10 @@ public final class VolumeTags {
   /// Separates a UUID from the ID of an [#attachment] in the name of an NBD export.
   public static final char ATTACHMENT_SEPARATOR = '#';
 
-  /// The destination in the [#lastBackup] tag of backups that no policy made.
-  public static final String MANUAL_BACKUPS = "manual";
-
   private static final String BACKUP = "lumeo.backup=";
+  private static final String BACKUP_HISTORY = "lumeo.backup-history=";
+  private static final String RESTORED = "lumeo.restored=";
+  private static final String TAKEN_FOR = "lumeo.taken-for=";
   private static final String DRILL = "lumeo.drill=";
   private static final String FINGERPRINT = "lumeo.fingerprint=";
   private static final String SECTOR_SIZE = "lumeo.sector-size=";
@@ -297,6 +298,33 @@ public final class VolumeTags {
         .filter(tag -> tag.startsWith(BACKUP))
         .flatMap(tag -> instantOf(tag.substring(0, tag.indexOf(':') + 1), List.of(tag)).stream())
         .max(Comparator.naturalOrder());
+  }
+
+  /// The tag of a recovered volume that continues the backups of the volume with this UUID.
+  public static String backupHistory(String uuid) {
+    return BACKUP_HISTORY + uuid;
+  }
+
+  /// The UUID in the tag of [#backupHistory].
+  public static Optional<String> backupHistoryIn(Collection<String> tags) {
+    return valueOf(BACKUP_HISTORY, tags);
+  }
+
+  /// The tag of a volume that was created from the backup with this ID.
+  public static String restoredFrom(String backup) {
+    return RESTORED + backup;
+  }
+
+  /// The tag of a snapshot that a command took only in order to send it to a destination.
+  ///
+  /// @param name of the snapshot, so that the tag no longer matches after a rename
+  public static String takenFor(String destination, String name) {
+    return TAKEN_FOR + Sha256.hex(destination + " " + name).substring(0, 16);
+  }
+
+  /// Whether a user has set the tag: it is not internal, or it is a grant.
+  public static boolean isSetByUser(String tag) {
+    return !isInternal(tag) || tag.startsWith(GRANT_USER) || tag.startsWith(GRANT_GROUP);
   }
 
   /// The tag of the temporary volume of a restore drill.

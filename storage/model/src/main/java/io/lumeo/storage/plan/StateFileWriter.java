@@ -3,9 +3,12 @@ package io.lumeo.storage.plan;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.block.TrustedDirectory;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.Channels;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 
 /// Writes files in a state directory that root's commands share with an unprivileged server. That
 /// user's links are not followed, and directories that root creates there get that user as owner.
@@ -28,6 +31,28 @@ public final class StateFileWriter {
         var channel =
             directory.create(String.valueOf(file.getFileName()), TrustedDirectory.READABLE)) {
       Channels.newOutputStream(channel).write(text.getBytes(UTF_8));
+    }
+  }
+
+  /// Creates or replaces a file atomically and durably. It belongs to the owner of its directory,
+  /// and no one else can read it.
+  ///
+  /// @throws IOException if the directory is untrusted or the file cannot be written
+  public static void writePrivate(Path file, byte[] content) throws IOException {
+    var name = String.valueOf(file.getFileName());
+    var scratch = name + ".new";
+    try (var directory =
+            TrustedDirectory.openOrCreateForOwner(file.toAbsolutePath().resolveSibling(""));
+        var _ = (Closeable) () -> directory.delete(scratch)) {
+      directory.delete(scratch);
+      try (var pinned = directory.createPinned(scratch)) {
+        Files.write(pinned.path(), content, StandardOpenOption.WRITE, StandardOpenOption.SYNC);
+        if (TrustedDirectory.callerIsRoot()) {
+          Files.setOwner(pinned.path(), directory.owner());
+        }
+      }
+      directory.rename(scratch, name);
+      directory.flush();
     }
   }
 }

@@ -1,0 +1,260 @@
+package io.lumeo.cli.operations;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cli.CliSession;
+import io.lumeo.cli.OperationResultRow;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.backup.BackupService;
+import io.lumeo.service.backup.FileBrowserService;
+import io.lumeo.service.backup.MachineRecoveryService;
+import io.lumeo.service.backup.SnapshotCopyDestination;
+import io.lumeo.service.local.LocalServiceContext;
+import io.lumeo.storage.StorageSystemException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// `lumeo backup restore`: one volume, one of its files, or all volumes with their configuration.
+@Command(
+    name = "restore",
+    footer = {
+      "",
+      "A backup is restored as a snapshot, from which a volume is created. Only the data that differs from the pool's closest snapshot of the volume is downloaded. Nothing is overwritten. Repeat the command to resume an interrupted restore.",
+      "",
+      "With --all, omit BACKUP. It needs only the repository's address and password, and asks before it installs hooks and mounts."
+    })
+final class BackupRestoreCommand implements Callable<Integer> {
+  private final CliSession session;
+
+  @Parameters(index = "0", paramLabel = "REPOSITORY", description = BackupCommands.REPOSITORY)
+  private String repository = "";
+
+  @Parameters(
+      index = "1",
+      arity = "0..1",
+      paramLabel = "BACKUP",
+      description = "VOLUME@SNAPSHOT, VOLUME@latest, or a backup ID.")
+  private @Nullable String backup;
+
+  @Parameters(
+      index = "2",
+      arity = "0..1",
+      paramLabel = "TARGET",
+      description =
+          "A directory (a pool is created if needed), a configured system, or HOST:[GROUP/POOL] (default: the default system). With --file: a new path or an existing directory (default: .).")
+  private @Nullable String target;
+
+  @Option(
+      names = "--to",
+      paramLabel = "NAME",
+      description = "Name of the new volume (default: its original name, if that is free).")
+  private @Nullable String volume;
+
+  @Option(
+      names = "--file",
+      paramLabel = "PATH",
+      description = "Restore only this file or directory of the volume; requires root.")
+  private @Nullable String file;
+
+  @Option(
+      names = "--partition",
+      paramLabel = "N",
+      description = "With --file: the partition that has it, if there are several.")
+  private @Nullable Integer partition;
+
+  @Option(
+      names = "--all",
+      description =
+          "Restore every volume with its properties, and the configuration, policies and persistent mounts.")
+  private boolean all;
+
+  @Option(
+      names = "--at",
+      paramLabel = "TIME",
+      description =
+          "With --all: use the last backups up to a day or time, such as 2026-12-24 or 2026-12-24T18:00.")
+  private @Nullable String at;
+
+  @Option(
+      names = "--from",
+      paramLabel = "HOST",
+      description = "With --all: the host or writer to restore, if the repository has several.")
+  private @Nullable String from;
+
+  @Option(
+      names = "--adopt",
+      description = "With --all: let retention delete the original's backups, because it is gone.")
+  private boolean adopt;
+
+  @Option(
+      names = "--volumes-only",
+      description = "With --all: install no configuration or mounts, as for a rehearsal.")
+  private boolean volumesOnly;
+
+  @Option(
+      names = {"-y", "--yes"},
+      description = "Do not ask for confirmation.")
+  private boolean yes;
+
+  @Mixin private PasswordOptions.ReadOptions access = new PasswordOptions.ReadOptions();
+  @Mixin private BackupCommands.TransferOptions options = new BackupCommands.TransferOptions();
+
+  /// The result of restoring a file.
+  record RestoredFile(String path) {}
+
+  BackupRestoreCommand(CliSession session) {
+    this.session = session;
+  }
+
+  @Override
+  public Integer call() throws StorageSystemException, IOException {
+    reject(
+        !all && (at != null || from != null || adopt || volumesOnly),
+        "--at, --from, --adopt and --volumes-only require --all");
+    reject(file == null && partition != null, "--partition requires --file");
+    reject(
+        all && (file != null || volume != null || target != null),
+        "--all takes only REPOSITORY and TARGET, and neither --file nor --to");
+    reject(adopt && volumesOnly, "--adopt and --volumes-only are mutually exclusive");
+    reject(
+        file != null && volume != null && target != null, "specify the file's new path only once");
+    var context = session.context(options, yes);
+    if (all) {
+      return restoreAll(context, backup);
+    }
+    if (backup == null) {
+      throw new StorageException.InvalidArgument(
+          "specify a backup, such as photos@latest, or --all");
+    }
+    return file == null ? restoreVolume(context, backup) : restoreFile(context, backup, file);
+  }
+
+  private int restoreVolume(LocalServiceContext context, String name)
+      throws StorageSystemException, IOException {
+    var report =
+        new BackupService(context)
+            .restore(
+                access.repository(repository), name, destination(context, name, target), volume);
+    int code = session.print(options, report.results());
+    if (report.snapshot() != null) {
+      var restore = "lumeo snapshot restore " + report.snapshot().quoted();
+      printSteps(
+          report,
+          "The volume's name is in use, so no volume was created. Next:",
+          List.of(
+              restore + " --to NAME # as a new volume",
+              restore + " --in-place # over the present content"));
+    }
+    return code;
+  }
+
+  private int restoreFile(LocalServiceContext context, String name, String path)
+      throws StorageSystemException, IOException {
+    var restored =
+        new FileBrowserService(context)
+            .restore(
+                new FileBrowserService.FileSource.InBackup(access.repository(repository), name),
+                partition,
+                path,
+                Path.of(target != null ? target : Objects.requireNonNullElse(volume, ".")));
+    return session.finish(
+        options,
+        "restore %s as %s".formatted(path, restored),
+        "restored %s as %s".formatted(path, restored),
+        new RestoredFile(restored.toString()));
+  }
+
+  private int restoreAll(LocalServiceContext context, @Nullable String where)
+      throws StorageSystemException, IOException {
+    var report =
+        new MachineRecoveryService(context)
+            .recover(
+                access.repository(repository),
+                destination(context, "--all", where),
+                new MachineRecoveryService.RecoveryOptions(cutoff(), from, adopt, volumesOnly));
+    if (!options.output().isHumanReadable()) {
+      var rows = report.results().stream().map(OperationResultRow::of).toList();
+      session
+          .printer(options)
+          .document(
+              new RecoveryDocument(
+                  rows,
+                  report.programs(),
+                  report.mounts(),
+                  report.missingSecrets(),
+                  report.withoutBackup(),
+                  report.nextSteps()),
+              () -> {});
+      return OperationResultRow.exitCode(rows);
+    }
+    int code = session.print(options, report.results());
+    printSteps(report, "Backups contain no secrets. Supply these:", report.missingSecrets());
+    printSteps(report, "Next:", report.nextSteps());
+    return code;
+  }
+
+  /// The structured output of `--all`.
+  record RecoveryDocument(
+      List<OperationResultRow> items,
+      List<String> programs,
+      List<String> mounts,
+      List<String> missingSecrets,
+      List<String> withoutBackup,
+      List<String> nextSteps) {}
+
+  /// The end of the day, or of the second.
+  private Instant cutoff() throws StorageException {
+    if (at == null) {
+      return Instant.MAX;
+    }
+    var zone = ZoneId.systemDefault();
+    try {
+      return at.contains(":")
+          ? ZonedDateTime.parse(
+                  at.replace(' ', 'T'), DateTimeFormatter.ISO_DATE_TIME.withZone(zone))
+              .toInstant()
+              .plusNanos(at.contains(".") ? 1 : 1_000_000_000)
+          : LocalDate.parse(at).plusDays(1).atStartOfDay(zone).toInstant();
+    } catch (DateTimeParseException _) {
+      throw new StorageException.InvalidArgument(
+          "invalid time '%s'; write 2026-12-24, 2026-12-24T18:00 or 2026-12-24T17:00:00Z"
+              .formatted(HumanFormat.sanitize(at)));
+    }
+  }
+
+  private SnapshotCopyDestination destination(
+      LocalServiceContext context, String name, @Nullable String where)
+      throws StorageSystemException, IOException {
+    return where == null
+        ? SnapshotCopyDestination.DEFAULT
+        : SnapshotCopyDestination.parse(
+            where, RemedyAction.RESTORE_BACKUP.of(repository, name), context.locator());
+  }
+
+  private void printSteps(Record report, String title, List<String> steps) {
+    if (options.output().isHumanReadable() && !steps.isEmpty()) {
+      var printer = session.printer(options);
+      printer.document(report, () -> printer.steps(title, steps));
+    }
+  }
+
+  private static void reject(boolean isInvalid, String message) throws StorageException {
+    if (isInvalid) {
+      throw new StorageException.InvalidArgument(message);
+    }
+  }
+}

@@ -1,0 +1,109 @@
+package io.lumeo.agent.backup;
+
+import io.lumeo.agent.ManagedHost;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.ConfigurationDirectory;
+import io.lumeo.configuration.syntax.ConfigSourceFile;
+import io.lumeo.copies.backup.RecoveryManifest;
+import io.lumeo.copies.backup.VolumeBackup;
+import io.lumeo.filesystem.FstabFile;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.IoExceptionMapper;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.VolumeTags;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/// Describes a storage system, its configuration and its persistent mounts for
+/// [recovery][RecoveryManifest].
+///
+/// @param configuration empty if none covers the system
+public record RecoveryManifestBuilder(
+    ManagedHost host, Optional<Configuration> configuration, FstabFile fstab) {
+  /// Builds the manifest.
+  ///
+  /// @param backedUp the UUID of the volume in the backup. Only its options are read, since each
+  ///   costs a request
+  /// @param repository the address that the backup goes to
+  /// @throws StorageSystemException if the system or a file cannot be read
+  public RecoveryManifest build(Inventory inventory, String backedUp, String repository)
+      throws StorageSystemException {
+    try {
+      var file = configuration.flatMap(Configuration::file).filter(Files::exists);
+      var texts =
+          file.isEmpty()
+              ? List.<String>of()
+              : new ConfigurationDirectory(file.get())
+                  .read().stream().map(ConfigSourceFile::text).toList();
+      var mounts = Files.isReadable(fstab.file()) ? fstab.entries() : List.<FstabFile.Entry>of();
+      var volumes = new ArrayList<RecoveryManifest.VolumeProperties>();
+      for (var volume : LastBackupRecorder.liveVolumes(inventory)) {
+        volumes.add(
+            new RecoveryManifest.VolumeProperties(
+                VolumeBackup.historyOf(volume),
+                volume.name(),
+                volume.tags().stream()
+                    .filter(VolumeTags::isSetByUser)
+                    .collect(Collectors.toCollection(TreeSet::new)),
+                volume.attributes().quotaBytes(),
+                volume.uuid().equals(backedUp) ? options(inventory, volume) : Map.of(),
+                mounts.stream()
+                    .filter(entry -> mounts(entry, inventory, volume))
+                    .map(entry ->
+                        new RecoveryManifest.PersistentMount(entry.target(), entry.options()))
+                    .toList()));
+      }
+      return new RecoveryManifest(
+          host.name(), repository, volumes, file.map(Path::toString).orElse(null), texts);
+    } catch (IOException e) {
+      throw IoExceptionMapper.map("read the configuration for the backup", e);
+    }
+  }
+
+  /// A driver reports the option `min-replicas` as the detail `minReplicas`.
+  private Map<String, String> options(Inventory inventory, Volume volume)
+      throws StorageSystemException {
+    var known =
+        inventory.pool(volume.pool()).map(pool -> pool.traits().volumeOptions()).orElse(List.of());
+    var options = new TreeMap<String, String>();
+    if (!known.isEmpty()) {
+      host.system()
+          .details(volume.uuid())
+          .forEach((key, value) ->
+              known.stream()
+                  .filter(option ->
+                      option.name().replace("-", "").equalsIgnoreCase(key)
+                          && option.choices().contains(String.valueOf(value)))
+                  .forEach(option -> options.put(option.name(), String.valueOf(value))));
+    }
+    return options;
+  }
+
+  private boolean mounts(FstabFile.Entry entry, Inventory inventory, Volume volume) {
+    int colon = entry.source().lastIndexOf(':');
+    var system = entry.source().substring(0, Math.max(0, colon));
+    var location = host.settings().location();
+    boolean isThisSystem =
+        system.startsWith("/")
+            ? location
+                .mountDirectory()
+                .map(directory -> directory.toAbsolutePath().normalize())
+                .equals(Optional.of(Path.of(system)))
+            : Set.of("", "local").contains(system)
+                ? location.isDefault()
+                : system.equals(host.name());
+    return isThisSystem
+        && List.of(volume.name(), inventory.nameOf(volume), volume.uuid())
+            .contains(entry.source().substring(colon + 1));
+  }
+}

@@ -1,0 +1,214 @@
+package io.lumeo.agent.backup;
+
+import io.lumeo.alerts.channel.SecretSource;
+import io.lumeo.configuration.SecretReader;
+import io.lumeo.configuration.settings.RepositorySettings;
+import io.lumeo.copies.backup.BackupCatalog;
+import io.lumeo.copies.backup.BackupListing;
+import io.lumeo.copies.backup.VerificationReport;
+import io.lumeo.copies.backup.VolumeBackup;
+import io.lumeo.copies.objects.ObjectStore;
+import io.lumeo.copies.objects.ObjectStores;
+import io.lumeo.copies.objects.RateLimiter;
+import io.lumeo.copies.restic.RepositoryChecker;
+import io.lumeo.copies.restic.RepositoryPassword;
+import io.lumeo.copies.restic.ResticId;
+import io.lumeo.copies.restic.ResticRepository;
+import io.lumeo.storage.StorageSystemException;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// A repository together with this installation's [catalog][BackupCatalog]. It reads the password
+/// and opens the repository when that is first needed. Not thread-safe.
+public final class RepositorySession implements AutoCloseable {
+  private final RepositorySettings settings;
+  private final ObjectStore store;
+  private final SecretReader secrets;
+
+  private final InstantSource clock;
+  private BackupCatalog catalog;
+  private @Nullable ResticRepository repository;
+  private @Nullable String id;
+  private @Nullable String password;
+
+  /// Opens the store.
+  ///
+  /// @param includeDeleted whether to read the deleted objects of a versioned bucket
+  /// @throws StorageSystemException if the address is invalid or a secret is unreadable
+  public RepositorySession(
+      RepositorySettings settings,
+      boolean includeDeleted,
+      SecretReader secrets,
+      BackupCatalog catalog,
+      InstantSource clock)
+      throws StorageSystemException {
+    this.settings = settings;
+    this.secrets = secrets;
+    this.catalog = catalog;
+    this.clock = clock;
+    var variables = new HashMap<String, String>();
+    settings.region().ifPresent(region -> variables.put("AWS_REGION", region));
+    if (settings.accessKeyId().isPresent()) {
+      variables.put("AWS_ACCESS_KEY_ID", settings.accessKeyId().get());
+      variables.put("AWS_SECRET_ACCESS_KEY", read(settings.secretAccessKey().orElseThrow()));
+    }
+    Function<String, Optional<String>> environment =
+        name -> Optional.ofNullable(variables.get(name)).or(() -> secrets.variable(name));
+    store =
+        includeDeleted
+            ? ObjectStores.openIncludingDeleted(settings.address(), environment)
+            : ObjectStores.open(
+                settings.address(),
+                environment,
+                settings.uploadLimit().isPresent()
+                    ? RateLimiter.of(settings.uploadLimit().get())
+                    : RateLimiter.unlimited());
+  }
+
+  public RepositorySettings settings() {
+    return settings;
+  }
+
+  public ObjectStore store() {
+    return store;
+  }
+
+  public BackupCatalog catalog() {
+    return catalog;
+  }
+
+  /// Continues on behalf of another installation, such as one that has just been recovered.
+  public void useCatalog(BackupCatalog other) {
+    catalog = other;
+  }
+
+  /// The address in a form that is valid in any working directory.
+  public String address() {
+    return ObjectStores.isBucket(settings.address()) ? settings.address() : store.name();
+  }
+
+  /// The password from the settings, or else from restic's variables.
+  ///
+  /// @throws StorageSystemException if there is none, or it is unreadable
+  public String password() throws StorageSystemException {
+    if (password == null) {
+      password =
+          settings.password().isPresent()
+              ? read(settings.password().get())
+              : RepositoryPassword.read(null, null, secrets::variable);
+    }
+    return password;
+  }
+
+  /// Opens whichever repository is at the address.
+  ///
+  /// @throws StorageSystemException if there is none, or the password is wrong
+  public ResticRepository repository() throws StorageSystemException {
+    if (repository == null) {
+      repository = ResticRepository.open(store, password(), clock);
+    }
+    return repository;
+  }
+
+  /// Creates the repository.
+  ///
+  /// @param warnings receives the notice about its password
+  /// @throws StorageSystemException if it exists, or the store is inaccessible
+  public void create(Consumer<String> warnings) throws StorageSystemException {
+    repository = ResticRepository.create(store, password(), clock);
+    warnings.accept(
+        "created the repository %s; %s".formatted(store.name(), ResticRepository.PASSWORD_WARNING));
+  }
+
+  /// Checks that the repository is one that earlier backups went to, and remembers it if there were
+  /// none.
+  ///
+  /// @throws StorageSystemException if it is missing or different
+  public void requireExpected() throws StorageSystemException {
+    catalog.requireExpected(store);
+    trust();
+  }
+
+  /// Accepts the repository that is at the address now.
+  ///
+  /// @throws StorageSystemException if it cannot be opened
+  public void trust() throws StorageSystemException {
+    catalog.remember(store.name(), id());
+  }
+
+  /// The repository's [ID][BackupCatalog#idOf].
+  ///
+  /// @throws StorageSystemException if it cannot be opened
+  public String id() throws StorageSystemException {
+    if (id == null) {
+      var name = repository().name();
+      id =
+          BackupCatalog.idOf(store)
+              .orElseThrow(() ->
+                  new StorageSystemException.NotFound(
+                      "the repository %s has disappeared; check its disk".formatted(name)));
+    }
+    return id;
+  }
+
+  /// Lists the backups of all installations.
+  ///
+  /// @throws StorageSystemException if the repository cannot be opened
+  public BackupListing list() throws StorageSystemException {
+    return BackupListing.read(repository());
+  }
+
+  /// Deletes backups permanently.
+  ///
+  /// @param listed includes those of them that are readable
+  /// @throws StorageSystemException if the repository is locked or inaccessible
+  public void forget(Set<ResticId> ids, List<VolumeBackup> listed) throws StorageSystemException {
+    repository().forget(ids);
+    catalog.forget(
+        listed.stream()
+            .filter(backup -> ids.contains(backup.resticId()))
+            .collect(Collectors.toMap(VolumeBackup::id, VolumeBackup::version)));
+  }
+
+  /// Records the result of verifying these backups.
+  ///
+  /// @throws StorageSystemException if the catalog cannot be read
+  public void recordVerification(
+      Collection<VolumeBackup> backups,
+      VerificationReport report,
+      RepositoryChecker.DataSample sample)
+      throws StorageSystemException {
+    var damaged = report.affectedIds();
+    var now = clock.instant();
+    catalog.edit(contents ->
+        backups.forEach(backup ->
+            contents
+                .verifications()
+                .put(
+                    backup.id(),
+                    new BackupCatalog.BackupVerification(
+                        now, damaged.contains(backup.id()), sample.parts() == 1))));
+  }
+
+  @Override
+  public void close() {
+    store.close();
+  }
+
+  private String read(SecretSource secret) throws StorageSystemException.Denied {
+    try {
+      return secrets.read(secret).reveal().strip();
+    } catch (IOException e) {
+      throw new StorageSystemException.Denied(String.valueOf(e.getMessage()));
+    }
+  }
+}

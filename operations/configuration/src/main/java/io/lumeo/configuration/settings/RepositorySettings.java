@@ -1,0 +1,94 @@
+package io.lumeo.configuration.settings;
+
+import io.lumeo.alerts.channel.SecretSource;
+import io.lumeo.configuration.syntax.ConfigParseContext;
+import io.lumeo.configuration.syntax.ConfigScalarType;
+import io.lumeo.configuration.syntax.ConfigScalarTypes;
+import io.lumeo.configuration.syntax.ConfigSection;
+import java.util.List;
+import java.util.Optional;
+
+/// The address and credentials of a backup repository.
+///
+/// @param password empty to use the `RESTIC_PASSWORD*` variables
+/// @param uploadLimit in bytes per second
+public record RepositorySettings(
+    String name,
+    String address,
+    Optional<SecretSource> password,
+    Optional<String> accessKeyId,
+    Optional<SecretSource> secretAccessKey,
+    Optional<String> region,
+    Optional<Long> uploadLimit) {
+  /// The form of a name.
+  public static final String NAME_PATTERN = "^[a-z0-9][a-z0-9_-]*$";
+
+  static final ConfigScalarType<String> NAME =
+      ConfigScalarType.matching("lowercase letters, digits, '_' and '-'", NAME_PATTERN);
+  static final ConfigScalarType<String> ADDRESS =
+      ConfigScalarType.matching(
+          "an absolute directory, s3://BUCKET/PREFIX or s3:https://HOST/BUCKET/PREFIX",
+          "^(/.+|s3:[^@]+)$");
+  static final List<String> ACCESS_KEYS =
+      List.of(
+          "password",
+          "passwordFile",
+          "accessKeyId",
+          "secretAccessKey",
+          "secretAccessKeyFile",
+          "region",
+          "uploadLimit");
+
+  public static final ConfigSection<RepositorySettings> SECTION =
+      withAccessKeys(
+          ConfigSection.of(RepositorySettings.class, "repository", "A named backup repository")
+              .required(
+                  "name",
+                  ConfigScalarTypes.declaration(ConfigParseContext.Namespace.REPOSITORY, NAME),
+                  "the name, used by policies and commands")
+              .required("address", ADDRESS, "where the repository is"));
+
+  /// A repository whose credentials all come from the environment.
+  public static RepositorySettings at(String address) {
+    return new RepositorySettings(
+        address,
+        address,
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty());
+  }
+
+  static <T> ConfigSection<T> withAccessKeys(ConfigSection<T> section) {
+    return section
+        .secret(
+            "password",
+            ConfigScalarTypes.SECRET,
+            "the repository's password (default: from the agent's RESTIC_PASSWORD variables)",
+            "a file containing the repository's password")
+        .optional(
+            "accessKeyId",
+            ConfigScalarTypes.TEXT,
+            "the S3 access key (default: the agent's AWS settings)")
+        .secret(
+            "secretAccessKey",
+            ConfigScalarTypes.SECRET,
+            "the secret of the S3 access key",
+            "a file containing the secret of the S3 access key")
+        .optional(
+            "region",
+            ConfigScalarTypes.TEXT,
+            "the bucket's region (default: the agent's AWS settings)")
+        .optional(
+            "uploadLimit",
+            ConfigScalarTypes.SIZE.where(bytes -> bytes >= 256 << 10, "must be at least 256KiB"),
+            "the most to upload per second")
+        .withCheck(values -> {
+          if (values.has("accessKeyId")
+              != (values.has("secretAccessKey") || values.has("secretAccessKeyFile"))) {
+            values.addError("set both accessKeyId and secretAccessKey, or neither");
+          }
+        });
+  }
+}

@@ -1,0 +1,309 @@
+package io.lumeo.service.backup;
+
+import io.lumeo.block.BlockDevice;
+import io.lumeo.block.StorageException;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.filesystem.ExternalToolRunner;
+import io.lumeo.service.ProgressActivity;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.service.mount.AttachmentService;
+import io.lumeo.service.mount.TemporaryMount;
+import io.lumeo.service.snapshot.ResolvedSnapshot;
+import io.lumeo.service.volume.VolumeLookup;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.NavigableMap;
+import org.jspecify.annotations.Nullable;
+
+/// Lists, reads and restores the files in a snapshot or backup. Each call mounts it read-only,
+/// which requires root.
+///
+/// Whoever wrote the volume controls its file system, so no path may lead through a symbolic link
+/// or `..`.
+public record FileBrowserService(ServiceContext context) {
+  /// The most entries in a listing.
+  public static final int MAX_ENTRIES = 10_000;
+
+  /// A snapshot or backup.
+  public sealed interface FileSource {
+    /// A snapshot on any system.
+    record InSnapshot(StorageAddress address) implements FileSource {}
+
+    /// A backup, by its name or ID.
+    record InBackup(RepositoryOptions repository, String backup) implements FileSource {}
+  }
+
+  /// The type of a directory entry.
+  public enum EntryType {
+    DIRECTORY,
+    FILE,
+    SYMLINK,
+    OTHER
+  }
+
+  /// A directory entry.
+  public record FileEntry(String name, EntryType type, long sizeBytes, Instant modifiedAt) {}
+
+  /// A partition of a volume.
+  public record PartitionEntry(int number, long sizeBytes) {}
+
+  /// The content of a directory.
+  ///
+  /// @param partitions empty if the volume has no partition table
+  /// @param entries directories first, then by name; empty until one of several partitions is
+  ///   chosen
+  /// @param truncated whether it has more than [#MAX_ENTRIES]
+  public record DirectoryListing(
+      List<PartitionEntry> partitions, List<FileEntry> entries, boolean truncated) {}
+
+  /// Receives the content of a file.
+  @FunctionalInterface
+  public interface FileConsumer {
+    /// Reads the stream, which is closed afterwards.
+    ///
+    /// @throws IOException if it cannot be read or passed on
+    void accept(FileEntry file, InputStream content) throws IOException;
+  }
+
+  private interface PathAction {
+    void run(Path path) throws IOException;
+  }
+
+  /// Lists a directory.
+  ///
+  /// @param partition null if the volume has at most one, or to list them
+  /// @throws StorageSystemException if the snapshot or backup cannot be read
+  /// @throws IOException if the caller is not root, or there is no such file system or directory
+  public DirectoryListing list(FileSource source, @Nullable Integer partition, String path)
+      throws StorageSystemException, IOException {
+    var partitions = new ArrayList<PartitionEntry>();
+    var entries = new ArrayList<FileEntry>();
+    withImage(
+        source,
+        (device, sectorBytes) -> {
+          var all = TemporaryMount.partitions(device, sectorBytes);
+          all.tailMap(1)
+              .forEach(
+                  (number, part) -> partitions.add(new PartitionEntry(number, part.sizeBytes())));
+          if (partition != null || all.size() == 1) {
+            withPath(
+                source,
+                all,
+                partition,
+                path,
+                directory -> {
+                  require(EntryType.DIRECTORY, directory, path);
+                  try (var files = Files.list(directory)) {
+                    for (var file : files.limit(MAX_ENTRIES + 1L).toList()) {
+                      entries.add(entry(file));
+                    }
+                  }
+                });
+          }
+        });
+    entries.sort(
+        Comparator.comparing((FileEntry one) -> one.type() != EntryType.DIRECTORY)
+            .thenComparing(FileEntry::name));
+    return new DirectoryListing(
+        partitions, entries.stream().limit(MAX_ENTRIES).toList(), entries.size() > MAX_ENTRIES);
+  }
+
+  /// Reads a regular file.
+  ///
+  /// @throws StorageSystemException if the snapshot or backup cannot be read
+  /// @throws IOException if the caller is not root, or there is no such file system or file
+  public void read(
+      FileSource source, @Nullable Integer partition, String path, FileConsumer consumer)
+      throws StorageSystemException, IOException {
+    withImage(
+        source,
+        (device, sectorBytes) ->
+            withPath(
+                source,
+                TemporaryMount.partitions(device, sectorBytes),
+                partition,
+                path,
+                file -> {
+                  require(EntryType.FILE, file, path);
+                  try (var content = Files.newInputStream(file, LinkOption.NOFOLLOW_LINKS)) {
+                    consumer.accept(entry(file), content);
+                  }
+                }));
+  }
+
+  /// Copies a file or directory to this machine with its attributes, and returns its new path. It
+  /// appears only when it is complete, and replaces nothing. Not for remote callers.
+  ///
+  /// @param target its new path, or an existing directory to put it in
+  /// @throws StorageSystemException if the snapshot or backup cannot be read
+  /// @throws IOException if the caller is not root, the file does not exist, or its new path does
+  public Path restore(FileSource source, @Nullable Integer partition, String path, Path target)
+      throws StorageSystemException, IOException {
+    var name = Path.of("/", path).normalize().getFileName();
+    var result =
+        (Files.isDirectory(target) && name != null ? target.resolve(name) : target)
+            .toAbsolutePath()
+            .normalize();
+    if (Files.exists(result, LinkOption.NOFOLLOW_LINKS)) {
+      throw new StorageException.AlreadyExists(
+          "%s already exists and will not be overwritten; specify another target"
+              .formatted(result));
+    }
+    if (!Files.isDirectory(result.resolveSibling(""))) {
+      throw new StorageException.NotFound(
+          "directory %s does not exist; create it first".formatted(result.getParent()));
+    }
+    context.requester().stop().arm();
+    withImage(
+        source,
+        (device, sectorBytes) ->
+            withPath(
+                source,
+                TemporaryMount.partitions(device, sectorBytes),
+                partition,
+                path,
+                file -> {
+                  if (!context.dryRun()) {
+                    copy(file, result);
+                  }
+                }));
+    return result;
+  }
+
+  /// `cp` keeps hard links, holes, ACLs and extended attributes.
+  private void copy(Path file, Path result) throws IOException {
+    var tools = new ExternalToolRunner();
+    var staging = Files.createTempDirectory(result.resolveSibling(""), ".lumeo-restore-");
+    var errors = staging.resolve("errors");
+    var copy = staging.resolve("copy");
+    try (var _ =
+            (Closeable)
+                () ->
+                    tools.runChecked("coreutils", List.of("rm", "-rf", "--", staging.toString()));
+        var progress = context.progress(ProgressActivity.STEPS)) {
+      var process =
+          tools.start(
+              "coreutils",
+              new ProcessBuilder(
+                      "cp",
+                      "--archive",
+                      "--no-target-directory",
+                      "--",
+                      file.toString(),
+                      copy.toString())
+                  .redirectError(errors.toFile()));
+      try {
+        while (!process.waitFor(Duration.ofMillis(200))
+            && !context.requester().stop().isRequested()) {
+          progress.report("copy the files", 0, 1);
+        }
+      } finally {
+        process.destroyForcibly().waitFor();
+      }
+      if (context.requester().stop().isRequested()) {
+        throw new InterruptedIOException("interrupted");
+      }
+      if (process.exitValue() != 0) {
+        throw new StorageException.Failed(
+            "cannot restore %s: %s"
+                .formatted(
+                    result,
+                    HumanFormat.sanitize(
+                        new String(Files.readAllBytes(errors), StandardCharsets.UTF_8)
+                            .lines()
+                            .findFirst()
+                            .orElse("check the free space"))));
+      }
+      Files.move(copy, result);
+      tools.runChecked("coreutils", List.of("sync", "--file-system", staging.toString()));
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted");
+    }
+  }
+
+  private void withImage(FileSource source, BackupAccessService.ImageAction action)
+      throws StorageSystemException, IOException {
+    AttachmentService.requireRoot();
+    switch (source) {
+      case FileSource.InSnapshot(var address) ->
+          SnapshotDiffService.withSnapshot(
+              ResolvedSnapshot.find(context, VolumeLookup.snapshot(address)), action);
+      case FileSource.InBackup(var repository, var backup) ->
+          new BackupAccessService(context, repository, BackupAccessService.DEFAULT_CACHE_BYTES)
+              .withImage(backup, action);
+    }
+  }
+
+  private static void withPath(
+      FileSource source,
+      NavigableMap<Integer, BlockDevice> partitions,
+      @Nullable Integer partition,
+      String path,
+      PathAction action)
+      throws IOException {
+    var name =
+        switch (source) {
+          case FileSource.InSnapshot(var address) -> address.toString();
+          case FileSource.InBackup(_, var backup) -> backup;
+        };
+    try (var mount =
+        TemporaryMount.open(
+            BackupAccessService.partitionOf(name, partitions, partition), name, null)) {
+      action.run(resolve(mount.directory(), path));
+    }
+  }
+
+  /// The mount is read-only, so nothing can change after these checks.
+  static Path resolve(Path root, String path) throws StorageException {
+    var current = root;
+    for (var part : path.split("/", -1)) {
+      if (part.equals("..") || part.indexOf(0) >= 0 || Files.isSymbolicLink(current)) {
+        throw new StorageException.InvalidArgument(
+            "the path %s is invalid, or leads through '..' or a symbolic link; specify the real path"
+                .formatted(HumanFormat.sanitize(path)));
+      }
+      current = current.resolve(part);
+      if (!Files.exists(current, LinkOption.NOFOLLOW_LINKS)) {
+        throw new StorageException.NotFound(
+            "%s does not exist in the volume; paths start at the root of its file system, not at its mount point"
+                .formatted(HumanFormat.sanitize(path)));
+      }
+    }
+    return current;
+  }
+
+  private static void require(EntryType type, Path file, String path) throws IOException {
+    if (entry(file).type() != type) {
+      throw new StorageException.InvalidArgument(
+          "%s is not a %s".formatted(HumanFormat.sanitize(path), JsonRecordMapper.enumName(type)));
+    }
+  }
+
+  private static FileEntry entry(Path file) throws IOException {
+    var found = Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
+    var special = found.isSymbolicLink() ? EntryType.SYMLINK : EntryType.OTHER;
+    return new FileEntry(
+        String.valueOf(file.getFileName()),
+        found.isDirectory()
+            ? EntryType.DIRECTORY
+            : found.isRegularFile() ? EntryType.FILE : special,
+        found.size(),
+        found.lastModifiedTime().toInstant());
+  }
+}

@@ -1,0 +1,55 @@
+package io.lumeo.service.backup;
+
+import io.lumeo.service.OperationResult;
+import io.lumeo.service.local.LocalServiceContext;
+import io.lumeo.storage.StorageSystemException;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Recovers a storage system from a repository alone: its volumes with their properties, its
+/// configuration and its persistent mounts.
+///
+/// It only reads the repository and replaces nothing, so it can be repeated after an interruption,
+/// and rehearsed while the original runs. It installs programs and mounts on this machine, so it is
+/// not offered to remote callers.
+public record MachineRecoveryService(LocalServiceContext context) {
+  /// What to recover.
+  ///
+  /// @param cutoff selects the last backups before this time; [Instant#MAX] for the latest
+  /// @param from a host, a writer, or `HOST/WRITER`; null if the repository has the backups of one
+  ///   system
+  /// @param adopt whether retention may delete the original's backups
+  /// @param volumesOnly whether to install no configuration or mounts, and to start new backup
+  ///   histories
+  public record RecoveryOptions(
+      Instant cutoff, @Nullable String from, boolean adopt, boolean volumesOnly) {}
+
+  /// The results of a recovery. One failure does not stop the other steps.
+  ///
+  /// @param programs the hooks and other commands of the configuration
+  /// @param missingSecrets the files and variables that the user must supply
+  /// @param withoutBackup the volumes that the system had, but the repository does not
+  /// @param nextSteps commands
+  public record RecoveryReport(
+      List<OperationResult> results,
+      List<String> programs,
+      List<String> mounts,
+      List<String> missingSecrets,
+      List<String> withoutBackup,
+      List<String> nextSteps) {}
+
+  /// Recovers a system, after confirmation of its programs and mounts.
+  ///
+  /// @throws StorageSystemException if the repository or the target is unusable, the selection is
+  ///   ambiguous, or the work is cancelled
+  /// @throws IOException if the caller declines or the audit log cannot be written
+  public RecoveryReport recover(
+      RepositoryOptions repository, SnapshotCopyDestination target, RecoveryOptions options)
+      throws StorageSystemException, IOException {
+    try (var session = repository.open(context, "")) {
+      return new MachineRecovery(context, session, target, options).run();
+    }
+  }
+}

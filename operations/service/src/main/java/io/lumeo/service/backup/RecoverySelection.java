@@ -1,0 +1,179 @@
+package io.lumeo.service.backup;
+
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.copies.backup.BackupListing;
+import io.lumeo.copies.backup.RecoveryManifest;
+import io.lumeo.copies.backup.VolumeBackup;
+import io.lumeo.storage.StorageSystemException;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// The backups from which one storage system is recovered.
+///
+/// @param manifest the newest one among the selected backups
+/// @param volumes the backup of each volume, by its name on the new machine
+/// @param ancestors all backups that the new machine continues
+/// @param withoutBackup the names of the volumes that cannot be recovered
+/// @param deleted the last backups of volumes that had been deleted
+record RecoverySelection(
+    Optional<RecoveryManifest> manifest,
+    SortedMap<String, VolumeBackup> volumes,
+    List<VolumeBackup> ancestors,
+    List<String> withoutBackup,
+    List<VolumeBackup> deleted) {
+  private static final Comparator<VolumeBackup> UPLOAD_ORDER =
+      Comparator.comparingLong(backup -> backup.version().depth());
+
+  /// @param from a host, a writer, or `HOST/WRITER`; null if the repository has one
+  static RecoverySelection of(
+      BackupListing listing, VolumeRestore restore, Instant cutoff, @Nullable String from)
+      throws StorageSystemException {
+    var head = head(listing, from, restore.context()::warn);
+    var lineage =
+        listing
+            .filter(backup ->
+                backup.version().writer().equals(head.version().writer())
+                    || head.version().follows(backup.version()))
+            .backups();
+    var current = restore.manifest(head);
+    var related =
+        lineage.stream()
+            .filter(backup ->
+                backup.host().equals(head.host())
+                    || current.flatMap(all -> all.propertiesOf(backup)).isPresent())
+            .map(VolumeBackup::history)
+            .collect(Collectors.toSet());
+    var ancestors = lineage.stream().filter(backup -> related.contains(backup.history())).toList();
+    var newest = new ArrayList<VolumeBackup>();
+    for (var history :
+        ancestors.stream().collect(Collectors.groupingBy(VolumeBackup::history)).values()) {
+      VolumeBackup.timeline(history)
+          .newestBefore(cutoff, listing.listedAt(), VolumeBackup::name)
+          .ifPresent(newest::add);
+    }
+    if (newest.isEmpty()) {
+      throw new StorageSystemException.NotFound(
+          "%s has no backup that old; the oldest is from %s"
+              .formatted(
+                  listing.repository(),
+                  ancestors.getFirst().takenAt().truncatedTo(ChronoUnit.SECONDS)));
+    }
+    newest.sort(UPLOAD_ORDER.reversed());
+    var manifest = current.filter(_ -> cutoff.equals(Instant.MAX));
+    for (var each = newest.iterator(); manifest.isEmpty() && each.hasNext(); ) {
+      manifest = restore.manifest(each.next());
+    }
+    return named(manifest, newest, ancestors);
+  }
+
+  Optional<RecoveryManifest.VolumeProperties> propertiesOf(VolumeBackup backup) {
+    return manifest.flatMap(all -> all.propertiesOf(backup));
+  }
+
+  /// Volumes of different pools may have had the same name.
+  private static RecoverySelection named(
+      Optional<RecoveryManifest> manifest,
+      List<VolumeBackup> newest,
+      List<VolumeBackup> ancestors) {
+    var histories = newest.stream().map(VolumeBackup::history).collect(Collectors.toSet());
+    var selection =
+        new RecoverySelection(
+            manifest,
+            new TreeMap<>(),
+            ancestors,
+            manifest.stream()
+                .flatMap(all -> all.volumes().stream())
+                .filter(volume -> !histories.contains(volume.history()))
+                .map(volume -> HumanFormat.sanitize(volume.name()))
+                .toList(),
+            new ArrayList<>());
+    for (var backup :
+        newest.stream().sorted(Comparator.comparing(VolumeBackup::history)).toList()) {
+      var properties = selection.propertiesOf(backup);
+      if (manifest.isPresent() && properties.isEmpty()) {
+        selection.deleted.add(backup);
+        continue;
+      }
+      var name =
+          properties.map(volume -> HumanFormat.sanitize(volume.name())).orElse(backup.volume());
+      var free = name;
+      for (int number = 2; selection.volumes.containsKey(free); number++) {
+        free = name + "-" + number;
+      }
+      selection.volumes.put(free, backup);
+    }
+    return selection;
+  }
+
+  /// The last backup of the only source whose volumes no other has taken over.
+  private static VolumeBackup head(
+      BackupListing listing, @Nullable String from, Consumer<String> warnings)
+      throws StorageSystemException {
+    var sources =
+        new TreeMap<>(
+            listing.backups().stream().collect(Collectors.groupingBy(RecoverySelection::sourceOf)));
+    var candidates =
+        listing
+            .filter(backup ->
+                from == null
+                    || List.of(backup.host(), backup.version().writer(), sourceOf(backup))
+                        .contains(from))
+            .backups();
+    var heads = new ArrayList<VolumeBackup>();
+    var continued = new ArrayList<VolumeBackup>();
+    for (var backups : sources.values()) {
+      var last = Collections.max(backups, UPLOAD_ORDER);
+      var histories = backups.stream().map(VolumeBackup::history).collect(Collectors.toSet());
+      if (candidates.contains(last)) {
+        boolean isContinued =
+            candidates.stream()
+                .anyMatch(other ->
+                    histories.contains(other.history()) && other.version().follows(last.version()));
+        (isContinued ? continued : heads).add(last);
+      }
+    }
+    if (heads.isEmpty()) {
+      throw new StorageSystemException.NotFound(
+          sources.isEmpty()
+              ? "%s has no backup of a volume".formatted(listing.repository())
+              : "%s has no backup from that host; it has: %s"
+                  .formatted(listing.repository(), String.join(", ", sources.keySet())));
+    }
+    if (heads.size() > 1) {
+      throw new StorageSystemException.Refused(
+          "%s has backups from several systems, or from copies of one; choose with --from: %s"
+              .formatted(listing.repository(), describe(heads)));
+    }
+    if (!continued.isEmpty()) {
+      warnings.accept(
+          "restoring %s, which continued earlier backups; if it was only a copy or a rehearsal, choose with --from: %s"
+              .formatted(describe(heads), describe(continued)));
+    }
+    return heads.getFirst();
+  }
+
+  private static String sourceOf(VolumeBackup backup) {
+    return backup.host() + "/" + backup.version().writer();
+  }
+
+  private static String describe(List<VolumeBackup> last) {
+    return last.stream()
+        .map(backup ->
+            "%s (last backup %s at %s)"
+                .formatted(
+                    sourceOf(backup),
+                    backup.name(),
+                    backup.takenAt().truncatedTo(ChronoUnit.SECONDS)))
+        .collect(Collectors.joining(", "));
+  }
+}

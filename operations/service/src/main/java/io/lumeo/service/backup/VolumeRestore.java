@@ -1,0 +1,214 @@
+package io.lumeo.service.backup;
+
+import io.lumeo.agent.runs.SnapshotCopyRun;
+import io.lumeo.agent.runs.SnapshotCopyTarget;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.copies.SnapshotCopyResult;
+import io.lumeo.copies.backup.BackupImage;
+import io.lumeo.copies.backup.RecoveryManifest;
+import io.lumeo.copies.backup.SnapshotDownloader;
+import io.lumeo.copies.backup.VolumeBackup;
+import io.lumeo.copies.restic.BlobReader;
+import io.lumeo.copies.restic.ResticRepository;
+import io.lumeo.service.OperationResult;
+import io.lumeo.service.ProgressActivity;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.NotFound;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.Change;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Restores backups from one repository into one pool.
+record VolumeRestore(
+    ServiceContext context, ResticRepository repository, SnapshotCopyDestination destination) {
+  /// See [BackupService#restore].
+  BackupService.RestoreReport run(VolumeBackup backup, @Nullable String volume)
+      throws StorageSystemException, IOException {
+    var download = "download up to " + HumanFormat.bytes(backup.dataBytes());
+    if (destination.needsPool() && context.dryRun()) {
+      return new BackupService.RestoreReport(
+          List.of(
+              OperationResult.dryRun(
+                  destination.system(), backup.name(), "create a pool and " + download)),
+          null,
+          null,
+          0);
+    }
+    var results = new ArrayList<OperationResult>();
+    if (destination.needsPool()) {
+      results.add(destination.createPool());
+    }
+    var there = openTarget();
+    var host = there.host().name();
+    var volumeName = volumeName(there, backup, volume);
+    if (context.dryRun()) {
+      return new BackupService.RestoreReport(
+          List.of(OperationResult.dryRun(host, backup.name(), download)), null, null, 0);
+    }
+    try (var workspace = context.workspace(context.open(destination.system()).configuration())) {
+      var run = new SnapshotCopyRun(workspace.changes(), workspace.recorder(), context.author());
+      context.requester().setAudited(true);
+      var restored = download(run, backup, there);
+      results.add(OperationResult.done(host, backup.name(), describe(restored)));
+      if (volumeName.isEmpty()) {
+        var names = new VolumeNameResolver(there.host().system().basicInventory());
+        var path = names.address(names.inventory().volume(restored.volume()).orElseThrow()).path();
+        return new BackupService.RestoreReport(
+            results,
+            new StorageAddress(destination.system(), path),
+            null,
+            restored.transferredBytes());
+      }
+      // Under another name it is not a replacement, and must not be selected by the original's tags
+      // or opened by its users.
+      var properties =
+          volumeName.get().equals(backup.volume())
+              ? manifest(backup).flatMap(all -> all.propertiesOf(backup))
+              : Optional.<RecoveryManifest.VolumeProperties>empty();
+      createVolume(run, there, backup, restored, volumeName.get(), properties);
+      results.add(OperationResult.done(host, volumeName.get(), "created from " + backup.name()));
+      return new BackupService.RestoreReport(
+          results, null, volumeName.get(), restored.transferredBytes());
+    } finally {
+      context.refresh(host);
+    }
+  }
+
+  SnapshotCopyTarget openTarget() throws StorageSystemException, IOException {
+    try {
+      var there = destination.open(context);
+      SnapshotCopyRun.checkReadable(there.host());
+      return there;
+    } catch (NotFound noPool) {
+      throw destination.equals(SnapshotCopyDestination.DEFAULT)
+          ? new NotFound(
+              "the default system has no thin pool to restore into; for a new pool, add a directory such as ./new-pool to the command")
+          : noPool;
+    }
+  }
+
+  /// Empty if the backup has none or, with a warning, if it is damaged.
+  Optional<RecoveryManifest> manifest(VolumeBackup backup) throws StorageSystemException {
+    try {
+      return RecoveryManifest.read(BlobReader.open(repository, ProgressMonitor.none()), backup);
+    } catch (StorageSystemException.Damaged damage) {
+      context.warn(
+          "cannot read the properties in backup %s: %s"
+              .formatted(backup.name(), damage.getMessage()));
+      return Optional.empty();
+    }
+  }
+
+  /// Creates the volume in one step, with those properties that the target accepts.
+  void createVolume(
+      SnapshotCopyRun run,
+      SnapshotCopyTarget there,
+      VolumeBackup backup,
+      SnapshotCopyResult restored,
+      String name,
+      Optional<RecoveryManifest.VolumeProperties> properties)
+      throws StorageSystemException {
+    var system = there.host().system();
+    var change =
+        new Change.CreateClone(
+            restored.volume(),
+            name,
+            true,
+            new TreeSet<>(List.of(VolumeTags.restoredFrom(backup.id()))));
+    var wanted = new LinkedHashMap<String, Object>();
+    if (properties.isPresent()) {
+      wanted.put(
+          "tags",
+          Stream.concat(
+                  change.tags().stream(),
+                  properties.get().tags().stream().filter(VolumeTags::isSetByUser))
+              .collect(Collectors.toCollection(TreeSet::new)));
+      Optional.ofNullable(properties.get().quotaBytes())
+          .ifPresent(bytes -> wanted.put("quotaBytes", bytes));
+      if (!there.pool().traits().volumeOptions().isEmpty()) {
+        wanted.put("options", new TreeMap<>(properties.get().options()));
+      }
+    }
+    for (var property : wanted.entrySet()) {
+      try {
+        var extended = JsonRecordMapper.with(change, property.getKey(), property.getValue());
+        var _ = system.plan(extended);
+        change = extended;
+      } catch (Refused | StorageSystemException.Unsupported refusal) {
+        context.warn("a property of %s was not restored: %s".formatted(name, refusal.getMessage()));
+      }
+    }
+    run.applier().applyOrThrow(system, change);
+  }
+
+  /// Checks the name before the download, which may take hours.
+  static Optional<String> volumeName(
+      SnapshotCopyTarget there, VolumeBackup backup, @Nullable String wanted)
+      throws StorageSystemException {
+    var name = wanted == null ? backup.volume() : wanted;
+    try {
+      var _ =
+          there
+              .host()
+              .system()
+              .plan(
+                  new Change.CreateVolume(
+                      there.pool().uuid(), name, backup.sizeBytes(), new TreeSet<>()));
+      return Optional.of(name);
+    } catch (Refused refusal) {
+      if (wanted != null) {
+        throw refusal;
+      }
+      return Optional.empty();
+    }
+  }
+
+  SnapshotCopyResult download(SnapshotCopyRun run, VolumeBackup backup, SnapshotCopyTarget there)
+      throws StorageSystemException, IOException {
+    var title = "%s (%s) from %s".formatted(backup.name(), backup.shortId(), repository.name());
+    try (var progress = context.progress(ProgressActivity.TRANSFER)) {
+      return run.recorded(
+          "backup.restore",
+          there.host(),
+          backup.snapshotUuid(),
+          title,
+          () ->
+              new SnapshotDownloader(
+                      BackupImage.open(repository, backup, progress),
+                      there.host().system(),
+                      there.inventory(),
+                      there.pool(),
+                      progress)
+                  .download(
+                      there.copyName(backup.volumeUuid(), backup.volume(), backup.snapshot()),
+                      run.applier()),
+          done -> title + " " + describe(done));
+    }
+  }
+
+  private static String describe(SnapshotCopyResult restored) {
+    return restored.unchanged()
+        ? "the pool still has it as snapshot %s; nothing was downloaded".formatted(restored.name())
+        : "restored as snapshot %s: %s downloaded%s, all checksums match%s"
+            .formatted(
+                restored.name(),
+                HumanFormat.bytes(restored.transferredBytes()),
+                restored.base().map(", the rest from snapshot %s"::formatted).orElse(""),
+                SnapshotCopyRun.suffix(restored.warnings()));
+  }
+}

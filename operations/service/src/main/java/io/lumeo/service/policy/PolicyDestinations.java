@@ -1,0 +1,105 @@
+package io.lumeo.service.policy;
+
+import io.lumeo.agent.backup.RepositorySession;
+import io.lumeo.agent.backup.UnownedBackups;
+import io.lumeo.agent.backup.UnownedCopies;
+import io.lumeo.agent.change.AuditIntent;
+import io.lumeo.agent.runs.ResolvedPolicy;
+import io.lumeo.agent.runs.SnapshotCopyTarget;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.settings.BackupSettings;
+import io.lumeo.configuration.settings.SnapshotCopySettings;
+import io.lumeo.copies.backup.BackupCatalog;
+import io.lumeo.copies.backup.VolumeBackup;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.Volume;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// Inspects the repositories and hosts that a policy sends snapshots to.
+record PolicyDestinations(
+    ServiceContext context, Configuration configuration, ResolvedPolicy policy) {
+  /// Empty for the target of a migration, which is not among the hosts.
+  Optional<UnownedCopies> unownedCopies(SnapshotCopySettings settings)
+      throws StorageSystemException, IOException {
+    for (var host : configuration.hosts()) {
+      if (host.name().equals(settings.to())) {
+        var there = SnapshotCopyTarget.on(context.open(configuration, host), settings.pool());
+        return Optional.of(
+            UnownedCopies.find(policy.id(), settings, there.host(), there.inventory()));
+      }
+    }
+    return Optional.empty();
+  }
+
+  RepositorySession open(BackupSettings settings) throws StorageSystemException {
+    return new RepositorySession(
+        settings.repository(),
+        false,
+        context.secrets(),
+        new BackupCatalog(configuration.state(), context::warn),
+        context.time());
+  }
+
+  List<PolicyRunService.Adoption> adopt() throws StorageSystemException, IOException {
+    var volumes = new ArrayList<Volume>();
+    for (var host : context.hosts(configuration)) {
+      if (policy.settings().volumes().stream()
+          .anyMatch(selector -> selector.host().matches(host.name()))) {
+        volumes.addAll(
+            policy.volumes(
+                host.name(), context.open(configuration, host).system().basicInventory()));
+      }
+    }
+    var changes = context.changes(Optional.of(configuration));
+    var author = context.author();
+    var results = new ArrayList<PolicyRunService.Adoption>();
+    for (var settings : policy.settings().backups()) {
+      try (var session = open(settings)) {
+        var backups =
+            UnownedBackups.find(
+                    policy.id(), settings, volumes, session.list(), session.catalog().read())
+                .backups();
+        if (confirm(backups.size(), "backup", settings.name())) {
+          changes.perform(
+              new AuditIntent(
+                  author.actor(),
+                  author.source(),
+                  "backup.adopt",
+                  session.store().name(),
+                  List.of(settings.id())),
+              "%s: adopt %s"
+                  .formatted(author.reason(), HumanFormat.count(backups.size(), "backup")),
+              () -> {
+                session.catalog().adopt(backups.stream().map(VolumeBackup::version).toList());
+                return backups;
+              });
+        }
+        results.add(new PolicyRunService.Adoption(settings.name(), backups.size()));
+      }
+    }
+    for (var settings : policy.settings().copies()) {
+      var unowned = unownedCopies(settings);
+      int count = unowned.map(found -> found.copies().size()).orElse(0);
+      if (confirm(count, "replicated snapshot", settings.to())) {
+        unowned.orElseThrow().adopt((system, change) -> changes.change(system, author, change));
+      }
+      results.add(new PolicyRunService.Adoption(settings.to(), count));
+    }
+    return results;
+  }
+
+  /// Returns whether to go ahead.
+  private boolean confirm(int count, String noun, String destination) throws IOException {
+    if (count > 0) {
+      context.confirm(
+          "policy '%s' will delete %s of another installation in %s when they expire, even if that one still needs them"
+              .formatted(policy.id(), HumanFormat.count(count, noun), destination));
+    }
+    return count > 0 && !context.dryRun();
+  }
+}

@@ -1,0 +1,316 @@
+package io.lumeo.copies.backup;
+
+import io.lumeo.block.TrustedDirectory;
+import io.lumeo.common.json.InvalidJsonException;
+import io.lumeo.common.json.Json;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.copies.objects.ObjectStore;
+import io.lumeo.copies.restic.ResticId;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.IoExceptionMapper;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.plan.PoolLockManager;
+import io.lumeo.storage.plan.StateFileWriter;
+import io.lumeo.storage.plan.StateFingerprint;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/// What one installation remembers about its backups: which repository is at an address, which
+/// backups it may delete, and their verifications.
+///
+/// It is a file in the state directory, because a pool without a configuration has no state
+/// database. Losing it loses no backup: the installation then owns none until it adopts them. A
+/// [copy][StateFingerprint] of the directory inherits the backups without owning them.
+///
+/// A backup must also work from a full or read-only disk, so most updates only warn if they cannot
+/// be saved. Safe for concurrent use by threads and processes.
+public final class BackupCatalog {
+  private static final String FILE = "backup-catalog.json";
+  private static final int MAX_BYTES = 256 << 20;
+  private static final SecureRandom RANDOM = new SecureRandom();
+
+  private final Path directory;
+  private final Consumer<String> warnings;
+
+  /// The last verification of a backup.
+  ///
+  /// @param complete whether all its data was read, instead of a sample
+  public record BackupVerification(Instant at, boolean damaged, boolean complete) {}
+
+  /// A backup that a volume's tag shows as its last good one.
+  ///
+  /// @param volume its UUID
+  /// @param destination as in the tag
+  /// @param repository its [ID][#idOf]
+  /// @param backup its ID
+  public record LastBackup(
+      String system,
+      String volume,
+      String destination,
+      String address,
+      String repository,
+      String backup,
+      Instant takenAt) {}
+
+  /// A private copy of the file's content.
+  ///
+  /// @param counters the version vector of the last backup
+  /// @param owned the subject of each backup that retention may delete, by its nonce
+  /// @param inherited the nonces of backups that have this installation's data, but that another
+  ///   may still need
+  /// @param destinations the IDs of the repositories or pools that are expected at each address
+  /// @param verifications by backup ID
+  public record Contents(
+      @Nullable StateFingerprint fingerprint,
+      String writer,
+      Map<String, Long> counters,
+      Map<String, String> owned,
+      SortedSet<String> inherited,
+      Map<String, SortedSet<String>> destinations,
+      Map<String, BackupVerification> verifications,
+      List<LastBackup> lastBackups) {
+    /// Makes the collections mutable.
+    public Contents {
+      counters = new TreeMap<>(counters);
+      owned = new TreeMap<>(owned);
+      inherited = new TreeSet<>(inherited);
+      destinations = new TreeMap<>(destinations);
+      verifications = new TreeMap<>(verifications);
+      lastBackups = new ArrayList<>(lastBackups);
+    }
+
+    /// Whether this installation wrote or has adopted a backup.
+    public boolean owns(BackupVersion backup) {
+      return owned.containsKey(backup.nonce());
+    }
+
+    /// Whether it owns or has inherited a backup.
+    public boolean knows(BackupVersion backup) {
+      return owns(backup) || inherited.contains(backup.nonce());
+    }
+
+    /// Whether the last verification found a backup damaged.
+    public boolean isDamaged(String backup) {
+      var verification = verifications.get(backup);
+      return verification != null && verification.damaged();
+    }
+
+    private Contents withNewWriter() {
+      return JsonRecordMapper.with(this, "writer", randomId());
+    }
+
+    private void follow(BackupVersion backup) {
+      backup.counters().forEach((other, count) -> counters.merge(other, count, Math::max));
+    }
+  }
+
+  /// @param directory the state directory, which the first update creates
+  public BackupCatalog(Path directory, Consumer<String> warnings) {
+    this.directory = directory;
+    this.warnings = warnings;
+  }
+
+  /// Identifies the repository in a store without its password, by the hash of its immutable
+  /// `config` file.
+  ///
+  /// @return empty if the store has no repository
+  /// @throws StorageSystemException if the store is inaccessible
+  public static Optional<String> idOf(ObjectStore store) throws StorageSystemException {
+    return store.getRange("config", 0, 4096).map(config -> ResticId.of(config).toString());
+  }
+
+  /// Reads the catalog. It is empty if there is none that the caller can read.
+  ///
+  /// @throws StorageSystemException if the read fails
+  public Contents read() throws StorageSystemException {
+    if (!Files.isReadable(directory.resolve(FILE))) {
+      return empty();
+    }
+    try (var trusted = TrustedDirectory.open(directory)) {
+      var contents =
+          JsonRecordMapper.fromStoredTree(
+              Json.read("it", trusted.read(FILE, MAX_BYTES)), Contents.class);
+      if (contents.fingerprint != null
+          && !StateFingerprint.of(directory).isCopyOf(contents.fingerprint)) {
+        return contents;
+      }
+      contents.inherited.addAll(contents.owned.keySet());
+      contents.owned.clear();
+      return contents.withNewWriter();
+    } catch (InvalidJsonException e) {
+      warnings.accept(
+          "ignoring the damaged file %s: %s".formatted(directory.resolve(FILE), e.getMessage()));
+      return empty();
+    } catch (IOException e) {
+      throw IoExceptionMapper.map("read " + directory.resolve(FILE), e);
+    }
+  }
+
+  /// Checks that a store has a repository that was used there before, if any was.
+  ///
+  /// @return its ID; empty if the store has no repository, and never had one
+  /// @throws StorageSystemException.NotFound if the repository is missing
+  /// @throws StorageSystemException.Refused if the store has another one
+  public Optional<String> requireExpected(ObjectStore store) throws StorageSystemException {
+    var expected = read().destinations.get(store.name());
+    var found = idOf(store);
+    if (expected != null && found.isEmpty()) {
+      throw new StorageSystemException.NotFound(
+          "the repository %s is missing".formatted(store.name()),
+          RemedyAction.CREATE_REPOSITORY
+              .of()
+              .withInstruction(
+                  "check that its disk is mounted; if it is lost, create a new one with '{command}'"));
+    }
+    if (expected != null && !expected.contains(found.orElseThrow())) {
+      throw new StorageSystemException.Refused(
+          "%s is not the repository that earlier backups went to".formatted(store.name()),
+          RemedyAction.TRUST_REPOSITORY
+              .of(store.name())
+              .withInstruction(
+                  "check which disk is mounted; to use this one too, run '{command}'"));
+    }
+    return found;
+  }
+
+  /// Expects a repository or pool at an address, in addition to earlier ones: disks may rotate.
+  ///
+  /// @throws StorageSystemException if the catalog cannot be read
+  public void remember(String address, String id) throws StorageSystemException {
+    edit(contents -> {
+      var ids = new TreeSet<>(contents.destinations.getOrDefault(address, new TreeSet<>()));
+      ids.add(id);
+      contents.destinations.put(address, ids);
+    });
+  }
+
+  /// Assigns the version of a new backup, and owns it before it exists, so that a crash leaves no
+  /// orphan.
+  ///
+  /// @param subject equal for all attempts at this backup
+  /// @param present the backups in the repository
+  /// @param predecessors backups of other writers that are known to have earlier states of the same
+  ///   data
+  /// @throws StorageSystemException if the catalog cannot be read
+  public BackupVersion begin(
+      String subject, Collection<BackupVersion> present, Collection<BackupVersion> predecessors)
+      throws StorageSystemException {
+    var after =
+        updateOrWarn(before -> {
+          // An exact clone uses this writer's ID, or the directory was rolled back.
+          boolean hasTwin =
+              present.stream()
+                  .anyMatch(other -> other.writer().equals(before.writer) && !before.knows(other));
+          var contents = hasTwin ? before.withNewWriter() : before;
+          predecessors.forEach(contents::follow);
+          contents.counters.merge(contents.writer, 1L, Long::sum);
+          if (!contents.owned.containsValue(subject)) {
+            contents.owned.put(randomId(), subject);
+          }
+          return contents;
+        });
+    var nonce =
+        after.owned.entrySet().stream()
+            .filter(entry -> entry.getValue().equals(subject))
+            .findFirst()
+            .orElseThrow()
+            .getKey();
+    return new BackupVersion(after.writer, nonce, after.counters);
+  }
+
+  /// Continues the history of backups, without the right to delete them.
+  ///
+  /// @throws StorageSystemException if the catalog cannot be saved
+  public void inherit(Collection<BackupVersion> backups) throws StorageSystemException {
+    update(contents -> {
+      backups.forEach(contents::follow);
+      backups.forEach(backup -> contents.inherited.add(backup.nonce()));
+      return contents;
+    });
+  }
+
+  /// Continues the history of backups, and lets retention delete them.
+  ///
+  /// @throws StorageSystemException if the catalog cannot be saved
+  public void adopt(Collection<BackupVersion> backups) throws StorageSystemException {
+    update(contents -> {
+      backups.forEach(contents::follow);
+      backups.forEach(backup -> contents.owned.putIfAbsent(backup.nonce(), "adopted"));
+      return contents;
+    });
+  }
+
+  /// Drops the records of deleted backups.
+  ///
+  /// @param backups by ID
+  /// @throws StorageSystemException if the catalog cannot be read
+  public void forget(Map<String, BackupVersion> backups) throws StorageSystemException {
+    edit(contents ->
+        backups.forEach((id, version) -> {
+          contents.owned.remove(version.nonce());
+          contents.inherited.remove(version.nonce());
+          contents.verifications.remove(id);
+        }));
+  }
+
+  /// Changes the contents in place. Writes nothing if they stay the same.
+  ///
+  /// @param change may be called more than once
+  /// @throws StorageSystemException if the catalog cannot be read
+  public void edit(Consumer<Contents> change) throws StorageSystemException {
+    var before = read();
+    var after = JsonRecordMapper.with(before, Map.of());
+    change.accept(after);
+    if (!after.equals(before)) {
+      updateOrWarn(contents -> {
+        change.accept(contents);
+        return contents;
+      });
+    }
+  }
+
+  private Contents updateOrWarn(UnaryOperator<Contents> change) throws StorageSystemException {
+    try {
+      return update(change);
+    } catch (StorageSystemException failure) {
+      warnings.accept("the backup catalog was not updated: " + failure.getMessage());
+      return change.apply(read());
+    }
+  }
+
+  private Contents update(UnaryOperator<Contents> change) throws StorageSystemException {
+    try (var _ = new PoolLockManager(directory).acquire("backup-catalog", "the backup catalog")) {
+      var contents =
+          JsonRecordMapper.with(
+              change.apply(read()), "fingerprint", StateFingerprint.of(directory));
+      StateFileWriter.writePrivate(directory.resolve(FILE), Json.write(contents));
+      return contents;
+    } catch (IOException e) {
+      throw IoExceptionMapper.map("write " + directory.resolve(FILE), e);
+    }
+  }
+
+  private static Contents empty() {
+    return new Contents(
+        null, randomId(), Map.of(), Map.of(), new TreeSet<>(), Map.of(), Map.of(), List.of());
+  }
+
+  private static String randomId() {
+    return HexFormat.of().toHexDigits(RANDOM.nextLong());
+  }
+}

@@ -1,0 +1,74 @@
+package io.lumeo.storage.plan;
+
+import io.lumeo.common.Sha256;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// Distinguishes a state directory from its copies, whose content is the same. It survives a rename
+/// and a reboot, but not `cp -a` or the cloning of a virtual machine.
+///
+/// @param machineId a hash of `/etc/machine-id`; empty if there is none
+/// @param macAddresses the permanent addresses of the network cards; none in a container
+public record StateFingerprint(
+    String machineId, List<String> macAddresses, String path, long inode) {
+  private static final String PERMANENT_ADDRESS = "0";
+
+  /// The fingerprint of a directory on this machine.
+  ///
+  /// @throws IOException if the directory is inaccessible
+  public static StateFingerprint of(Path directory) throws IOException {
+    var machineId = readIfAvailable(Path.of("/etc/machine-id"));
+    return new StateFingerprint(
+        machineId.isEmpty() ? "" : Sha256.hex(machineId),
+        readMacAddresses(),
+        directory.toRealPath().toString(),
+        inodeOf(directory));
+  }
+
+  /// Whether this directory is not the one that had the recorded fingerprint. A property that one
+  /// of them lacks does not count, since a sandbox may hide it.
+  ///
+  /// @throws IOException if a directory is inaccessible
+  public boolean isCopyOf(StateFingerprint recorded) throws IOException {
+    var original = Path.of(recorded.path);
+    return inode != recorded.inode
+        || (!machineId.isEmpty()
+            && !recorded.machineId.isEmpty()
+            && !machineId.equals(recorded.machineId))
+        || (!macAddresses.isEmpty()
+            && !recorded.macAddresses.isEmpty()
+            && Collections.disjoint(macAddresses, recorded.macAddresses))
+        // The clone of a whole file system has the same inode numbers.
+        || (Files.exists(original)
+            && inodeOf(original) == inode
+            && !Files.isSameFile(original, Path.of(path)));
+  }
+
+  private static long inodeOf(Path directory) throws IOException {
+    return (Long) Files.getAttribute(directory, "unix:ino");
+  }
+
+  private static List<String> readMacAddresses() throws IOException {
+    var interfaces = Path.of("/sys/class/net");
+    try (var all = Files.isReadable(interfaces) ? Files.list(interfaces) : Stream.<Path>empty()) {
+      return all.filter(one -> Files.exists(one.resolve("device")))
+          .filter(one -> readIfAvailable(one.resolve("addr_assign_type")).equals(PERMANENT_ADDRESS))
+          .map(one -> readIfAvailable(one.resolve("address")))
+          .filter(address -> !address.isEmpty())
+          .sorted()
+          .toList();
+    }
+  }
+
+  private static String readIfAvailable(Path file) {
+    try {
+      return Files.readString(file).strip();
+    } catch (IOException _) {
+      return ""; // the other properties decide
+    }
+  }
+}
