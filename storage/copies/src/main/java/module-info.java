@@ -5,8 +5,10 @@ import org.jspecify.annotations.NullMarked;
 module io.lumeo.copies {
   requires transitive io.lumeo.storage;
   requires com.github.luben.zstd_jni;
+  requires java.sql;
   requires java.xml;
   requires org.bouncycastle.provider;
+  requires org.xerial.sqlitejdbc;
   requires tools.jackson.core;
   requires software.amazon.awssdk.auth;
   requires software.amazon.awssdk.awscore;

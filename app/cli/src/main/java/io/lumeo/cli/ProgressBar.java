@@ -52,6 +52,13 @@ public final class ProgressBar implements CloseableProgressMonitor {
   }
 
   @Override
+  public synchronized void waiting(String reason) {
+    out.println((shown ? CLEAR : "") + "lumeo: " + ResultPrinter.oneLine(reason));
+    out.flush();
+    drawnLabel = "";
+  }
+
+  @Override
   public boolean isCancelled() {
     return cancelled.getAsBoolean();
   }

@@ -54,6 +54,13 @@ final class TransferProgressDisplay implements CloseableProgressMonitor {
     }
   }
 
+  @Override
+  public void waiting(String reason) {
+    out.println(
+        (style == Style.REDRAWN ? "\r\u001b[K" : "") + "lumeo: " + ResultPrinter.oneLine(reason));
+    out.flush();
+  }
+
   private void redraw(String what, long done, long total) {
     if (samples.isEmpty() || hasPassed(REDRAWN_EVERY_NANOS) || done >= total) {
       addSample(done);

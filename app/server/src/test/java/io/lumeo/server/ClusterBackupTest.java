@@ -241,6 +241,17 @@ class ClusterBackupTest {
           .content()
           .contains("FAILED: " + directory.resolve("data/data"));
       assertThat(directory).isDirectoryNotContaining("glob:**/drill*");
+
+      BackupWorkDirectories.delete(
+          cluster.nodes().layout().node("datanode-2").dataDirectory().resolve("disk-1"));
+      var salvage =
+          LumeoInProcess.run(
+              "cluster restore-data DIR/data --all --salvage -config DIR/c/configs/datanode-2.json",
+              directory);
+      assertThat(salvage.output())
+          .containsPattern("restored [1-3] replica")
+          .contains("skipped extent");
+      assertThat(salvage.exitCode()).isEqualTo(ExitCode.DAMAGED.code());
     }
   }
 

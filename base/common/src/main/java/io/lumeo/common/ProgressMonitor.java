@@ -11,6 +11,11 @@ public interface ProgressMonitor {
   /// @param total the full amount in the same unit; 0 if unknown
   void report(String activity, long done, long total);
 
+  /// Reports that the work is held up, and will continue by itself. May be called on any thread.
+  default void waiting(String reason) {
+    report(reason, 0, 0);
+  }
+
   /// Whether the work should stop at the next safe point.
   boolean isCancelled();
 

@@ -350,9 +350,14 @@ public final class SnapshotCopier {
 
       if (proposal.resumable().filter(Volume::readOnly).isEmpty()) {
         extendIfNeeded(copy, proposal);
-        transferredBytes +=
-            new DeltaTransfer(source, snapshot.uuid(), target, copy, targetSpace, progress)
-                .transfer(proposal.delta(), proposal.resumable().isPresent());
+        try {
+          transferredBytes +=
+              new DeltaTransfer(source, snapshot.uuid(), target, copy, targetSpace, progress)
+                  .transfer(proposal.delta(), proposal.resumable().isPresent());
+        } catch (StorageSystemException failure) {
+          targetSpace.cleanUp(copy, failure, true, applier);
+          throw failure;
+        }
         applier.applyOrThrow(target, new Change.SealCopy(copy));
       }
       return verifyAndComplete(proposal, copy);

@@ -7,6 +7,7 @@ import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.OutOfSpace;
 import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.plan.Change;
 import java.util.List;
 import java.util.Map;
 
@@ -31,12 +32,38 @@ public record TargetSpaceChecker(StorageSystem system, Pool pool) {
   ///
   /// @throws OutOfSpace if they do not fit
   public void checkNow(List<VolumeRange> extents) throws StorageSystemException {
-    var now =
-        system.usage().stream()
-            .filter(sample -> sample.uuid().equals(pool.uuid()))
-            .map(sample -> sample.applyTo(pool))
-            .findFirst();
-    check(extents, now.orElse(pool).dataCapacity());
+    check(extents, currentPool().dataCapacity());
+  }
+
+  /// Deletes an incomplete copy after a failure, unless it is worth resuming and leaves the pool's
+  /// other volumes some space. An error of the deletion is added to `failure`.
+  ///
+  /// @param isResumable whether another attempt can succeed
+  public void cleanUp(
+      String copy,
+      StorageSystemException failure,
+      boolean isResumable,
+      SnapshotCopier.ChangeApplier applier) {
+    try {
+      if (!isResumable || failure instanceof OutOfSpace || isNearlyFull()) {
+        applier.applyOrThrow(system, new Change.Purge(copy));
+      }
+    } catch (StorageSystemException e) {
+      failure.addSuppressed(e);
+    }
+  }
+
+  private boolean isNearlyFull() throws StorageSystemException {
+    var data = currentPool().dataCapacity();
+    return data.freeBytes() < data.sizeBytes() / 20;
+  }
+
+  private Pool currentPool() throws StorageSystemException {
+    return system.usage().stream()
+        .filter(sample -> sample.uuid().equals(pool.uuid()))
+        .map(sample -> sample.applyTo(pool))
+        .findFirst()
+        .orElse(pool);
   }
 
   /// Assumes default volume options, with which copies are created.

@@ -196,6 +196,7 @@ class SnapshotCopierTest {
     assertThatThrownBy(() -> copy(large))
         .isInstanceOf(OutOfSpace.class)
         .hasMessageContaining("3 MiB more is needed");
+    assertThat(there.contents().volumes()).noneMatch(Volume::isIncompleteCopy);
     there.freeData("pool", 100 * MIB);
     assertThat(here.hasSameContent(large.uuid(), there, copy(large).volume())).isTrue();
   }

@@ -2,6 +2,7 @@ package io.lumeo.server.cluster;
 
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.ExitCode;
+import io.lumeo.cli.ProgressBar;
 import io.lumeo.cluster.backup.ClusterBackupLocation;
 import io.lumeo.cluster.node.MasterStateExporter;
 import io.lumeo.cluster.node.NodeConfiguration;
@@ -65,6 +66,7 @@ public final class ClusterExportMasterCommand implements Callable<Integer> {
         MasterStateExporter.read(
             NodeConfiguration.read(file, PeerIdentity.Role.MASTER), singleMaster);
     try (var place = ClusterBackupLocation.of(target, environment.environment())) {
+      place.reportRetriesTo(new ProgressBar(console.err(), false));
       place.prepare(console::warn);
       console.print(place.write(saved).path() + "\n");
     }

@@ -46,6 +46,11 @@ public final class ClusterRestoreDataCommand implements Callable<Integer> {
       description = "Restore all extents, not only those that this datanode held.")
   private boolean all;
 
+  @Option(
+      names = "--salvage",
+      description = "Skip and list the extents that are damaged in the backup.")
+  private boolean salvage;
+
   public ClusterRestoreDataCommand(ProcessEnvironment environment, CliConsole console) {
     this.environment = environment;
     this.console = console;
@@ -57,7 +62,8 @@ public final class ClusterRestoreDataCommand implements Callable<Integer> {
     DatanodeRestorer.Result result;
     try (var place = ClusterBackupLocation.of(backup, environment.environment());
         var bar = new ProgressBar(console.err(), console.interactive())) {
-      result = DatanodeRestorer.run(place.openData(), node, all, bar);
+      place.reportRetriesTo(bar);
+      result = DatanodeRestorer.run(place.openData(), node, all, salvage, bar);
     }
     console.print(
         "restored %s to %s from %s (%d already present); start the datanode\n"
@@ -66,6 +72,9 @@ public final class ClusterRestoreDataCommand implements Callable<Integer> {
                 node.id(),
                 result.backup(),
                 result.kept()));
-    return ExitCode.OK.code();
+    result
+        .lost()
+        .forEach((pid, error) -> console.print("skipped extent %d: %s\n".formatted(pid, error)));
+    return (result.lost().isEmpty() ? ExitCode.OK : ExitCode.DAMAGED).code();
   }
 }

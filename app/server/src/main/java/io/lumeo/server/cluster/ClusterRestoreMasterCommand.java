@@ -2,6 +2,7 @@ package io.lumeo.server.cluster;
 
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.ExitCode;
+import io.lumeo.cli.ProgressBar;
 import io.lumeo.cluster.backup.ClusterBackupLocation;
 import io.lumeo.cluster.node.MasterRestorer;
 import io.lumeo.cluster.node.NodeConfiguration;
@@ -48,6 +49,7 @@ public final class ClusterRestoreMasterCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     var node = NodeConfiguration.read(file, PeerIdentity.Role.MASTER);
     try (var place = ClusterBackupLocation.of(backup, environment.environment())) {
+      place.reportRetriesTo(new ProgressBar(console.err(), false));
       var saved = place.readMetadata();
       MasterRestorer.install(saved, node);
       console.print(

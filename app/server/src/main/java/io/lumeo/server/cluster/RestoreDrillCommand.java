@@ -73,6 +73,7 @@ public final class RestoreDrillCommand implements Callable<Integer> {
     try (var _ = ServerLogFile.begin(directory);
         var place = ClusterBackupLocation.of(backup, environment.environment());
         var bar = new ProgressBar(console.err(), console.interactive())) {
+      place.reportRetriesTo(bar);
       var opened = place.openData();
       print("backup:  " + opened.location());
       RestoreDrill.run(opened, directory, step -> print(step, bar), bar);

@@ -72,6 +72,11 @@ public final class ClusterBackupLocation implements Closeable {
         kind.map(it -> new BackupId(it, name)).orElse(null));
   }
 
+  /// Sets the monitor that shows and cancels the retries during an outage of a bucket.
+  public void reportRetriesTo(ProgressMonitor progress) {
+    objects.reportRetriesTo(progress);
+  }
+
   /// Opens the repository for writing, and creates it if there is none.
   ///
   /// @param warnings receives the notice about a new repository's password

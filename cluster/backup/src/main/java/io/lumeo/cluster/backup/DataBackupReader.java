@@ -108,6 +108,17 @@ public final class DataBackupReader {
     }
   }
 
+  /// Like [#verify(ProgressMonitor)], for one extent.
+  ///
+  /// @throws StorageException.Damaged if a file is missing or damaged
+  public void verify(BackupExtent extent, boolean withAncestors) throws IOException {
+    for (var next = extent;
+        next != null;
+        next = withAncestors ? extents.get(next.parent()) : null) {
+      verify(next.file());
+    }
+  }
+
   /// Reads the blocks in which an extent differs from its parent, without verifying checksums.
   ///
   /// @throws StorageException.Damaged if the extent file is malformed

@@ -1,9 +1,12 @@
 package io.lumeo.cluster.backup;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.common.Sha256;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.channels.ClosedByInterruptException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -58,6 +61,11 @@ record LocalBackupStore(Path directory) implements ClusterBackupStore {
         in.transferTo(OutputStream.nullOutputStream());
       } catch (NoSuchFileException _) {
         return false;
+      } catch (AccessDeniedException | ClosedByInterruptException e) {
+        throw e;
+      } catch (IOException e) {
+        throw new StorageException.Damaged(
+            "%s is unreadable: %s".formatted(directory.resolve(file), e.getMessage()), e);
       }
       return HexFormat.of().formatHex(digest.digest()).equals(sha256);
     }

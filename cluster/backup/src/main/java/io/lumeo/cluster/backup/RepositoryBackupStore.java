@@ -230,10 +230,15 @@ final class RepositoryBackupStore implements ClusterBackupStore {
     }
 
     /// Reuses a file of a backup that was opened; returns false if its data is lost.
-    boolean link(String backup, String file) {
+    boolean link(String backup, String file) throws IOException {
       var node = opened.getOrDefault(backup, Map.of()).get(file);
-      if (node == null || !node.content().stream().allMatch(writer::reuse)) {
+      if (node == null) {
         return false;
+      }
+      for (var blob : node.content()) {
+        if (!call(() -> writer.reuse(blob))) {
+          return false;
+        }
       }
       add(file, node.sizeBytes(), node.content());
       return true;

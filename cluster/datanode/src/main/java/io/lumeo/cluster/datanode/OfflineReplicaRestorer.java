@@ -53,7 +53,7 @@ public final class OfflineReplicaRestorer {
   }
 
   /// Durably creates a replica, unless a complete one of this or a later generation exists. It is
-  /// marked complete only after all its data is on disk.
+  /// marked complete only after all its data is on disk, and is deleted if `content` fails.
   ///
   /// @return whether the replica was created
   /// @throws IOException if the store or `content` fails
@@ -75,7 +75,18 @@ public final class OfflineReplicaRestorer {
             : new ReplicaHeader.Lineage(parent.header().lineage().family(), spec.parent(), 0);
     var unfinished = ReplicaHeader.unfinished(true, false).withLineage(lineage);
     store.create(pid, lineage.parent(), unfinished.encode());
-    content.writeTo(store, parent != null);
+    try {
+      content.writeTo(store, parent != null);
+    } catch (IOException failure) {
+      replicas.remove(pid);
+      try {
+        store.delete(pid);
+        store.flush();
+      } catch (IOException e) {
+        failure.addSuppressed(e);
+      }
+      throw failure;
+    }
     store.flush();
     var header =
         unfinished

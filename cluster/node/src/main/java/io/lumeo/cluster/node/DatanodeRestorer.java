@@ -13,6 +13,8 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /// Restores the disks of a stopped datanode from a data backup.
 ///
@@ -23,7 +25,8 @@ public final class DatanodeRestorer {
   ///
   /// @param backup its directory or URL
   /// @param kept the number of replicas that the datanode already had
-  public record Result(String backup, int restored, int kept) {}
+  /// @param lost an error message for each extent that a salvage has skipped, by pid
+  public record Result(String backup, int restored, int kept, SortedMap<Long, String> lost) {}
 
   private DatanodeRestorer() {}
 
@@ -31,11 +34,16 @@ public final class DatanodeRestorer {
   /// and incomplete replicas are replaced, so it can be rerun after an interruption.
   ///
   /// @param all whether to restore the replicas of all datanodes
+  /// @param salvage whether to skip damaged extents instead of failing
   /// @throws StorageException.Busy if the datanode is running
   /// @throws StorageException.InvalidArgument if the backup belongs to another cluster, or a disk
   ///   to another datanode
   public static Result run(
-      DataBackupReader backup, NodeConfiguration node, boolean all, ProgressMonitor progress)
+      DataBackupReader backup,
+      NodeConfiguration node,
+      boolean all,
+      boolean salvage,
+      ProgressMonitor progress)
       throws IOException {
     var saved = backup.metadata();
     requireSameCluster(node, saved.description());
@@ -51,7 +59,7 @@ public final class DatanodeRestorer {
           "datanode %s is not in the backup; use --all to restore every extent to it"
               .formatted(node.id()));
     }
-    return restore(backup, node, wanted, progress);
+    return restore(backup, node, wanted, salvage, progress);
   }
 
   /// Restores the given extents without checking the cluster.
@@ -59,25 +67,31 @@ public final class DatanodeRestorer {
       DataBackupReader backup,
       NodeConfiguration node,
       List<BackupExtent> wanted,
+      boolean salvage,
       ProgressMonitor progress)
       throws IOException {
     try (var _ = DirectoryLock.acquire(node.dataDirectory())) {
-      backup.verify(progress);
+      if (!salvage) {
+        backup.verify(progress);
+      }
       var disks = ((NodeConfiguration.DatanodeConfig) node.role()).disks();
-      int restored =
-          withStores(
-              node, disks, new ArrayList<>(), stores -> fill(backup, wanted, stores, progress));
-      return new Result(backup.location(), restored, wanted.size() - restored);
+      return withStores(
+          node,
+          disks,
+          new ArrayList<>(),
+          stores -> fill(backup, wanted, salvage, stores, progress));
     }
   }
 
-  private static int fill(
+  private static Result fill(
       DataBackupReader backup,
       List<BackupExtent> wanted,
+      boolean salvage,
       List<ExtentStore> stores,
       ProgressMonitor progress)
       throws IOException {
     var replicas = new OfflineReplicaRestorer(stores);
+    var lost = new TreeMap<Long, String>();
     int restored = 0;
     int done = 0;
     for (var extent : wanted) {
@@ -86,11 +100,23 @@ public final class DatanodeRestorer {
       var replica =
           new OfflineReplicaRestorer.ReplicaSpec(
               extent.pid(), extent.generation(), extent.parent(), parentGeneration, extent.label());
-      if (replicas.restore(replica, (store, asDelta) -> write(backup, extent, store, asDelta))) {
-        restored++;
+      OfflineReplicaRestorer.ContentWriter content =
+          (store, asDelta) -> {
+            if (salvage) {
+              backup.verify(extent, !asDelta);
+            }
+            write(backup, extent, store, asDelta);
+          };
+      try {
+        restored += replicas.restore(replica, content) ? 1 : 0;
+      } catch (StorageException.Damaged e) {
+        if (!salvage) {
+          throw e;
+        }
+        lost.put(extent.pid(), String.valueOf(e.getMessage()));
       }
     }
-    return restored;
+    return new Result(backup.location(), restored, wanted.size() - restored - lost.size(), lost);
   }
 
   private static void write(
@@ -127,11 +153,11 @@ public final class DatanodeRestorer {
   }
 
   private interface StoreTask {
-    int run(List<ExtentStore> stores) throws IOException;
+    Result run(List<ExtentStore> stores) throws IOException;
   }
 
   /// Opens the disks that are not among `open` yet, and closes them again.
-  private static int withStores(
+  private static Result withStores(
       NodeConfiguration node,
       List<NodeConfiguration.DiskConfig> disks,
       List<ExtentStore> open,

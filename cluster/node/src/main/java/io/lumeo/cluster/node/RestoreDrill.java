@@ -78,7 +78,7 @@ public final class RestoreDrill {
   /// Compares the replicas before the master starts and resumes expiry and garbage collection.
   private void run() throws IOException {
     var datanode = enlargedDatanode();
-    var restored = DatanodeRestorer.restore(backup, datanode, backup.extents(), progress);
+    var restored = DatanodeRestorer.restore(backup, datanode, backup.extents(), false, progress);
     // Otherwise the datanode would wait for a master to confirm its disk.
     DiskRollbackCounter.reset(
         ((NodeConfiguration.DatanodeConfig) datanode.role()).disks().getFirst().directory());

@@ -45,7 +45,9 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
       throws StorageSystemException, IOException {
 
     var kind = data ? ClusterBackupKind.DATA : ClusterBackupKind.METADATA;
-    try (var place = ClusterBackupLocation.of(location, variables::get)) {
+    try (var place = ClusterBackupLocation.of(location, variables::get);
+        var retries = cluster.context().progress(ProgressActivity.STEPS)) {
+      place.reportRetriesTo(retries);
       place.prepare(cluster.context()::warn);
       var expiry = keep == null ? "" : ", and delete those older than " + UnitFormat.format(keep);
       ClusterBackupSummary taken;

@@ -5,6 +5,7 @@ import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.common.text.UnitFormat;
 import io.lumeo.copies.restic.BlobReader;
 import io.lumeo.copies.restic.ResticId;
 import io.lumeo.copies.restic.ResticRepository;
@@ -38,6 +39,39 @@ public final class BackupImage {
       ResticRepository repository, VolumeBackup backup, ProgressMonitor progress)
       throws StorageSystemException {
     return open(BlobReader.open(repository, progress), backup);
+  }
+
+  /// Like [#open], but derives the layout from the list of blobs if `lumeo.json` is damaged.
+  ///
+  /// @throws Damaged if the list is missing or damaged
+  public static BackupImage openForSalvage(
+      ResticRepository repository, VolumeBackup backup, ProgressMonitor progress)
+      throws StorageSystemException {
+    var blobs = BlobReader.open(repository, progress);
+    try {
+      return open(blobs, backup);
+    } catch (Damaged damage) {
+      try {
+        var content =
+            content(
+                blobs.readTree(ResticId.parse(backup.tree()).orElseThrow()),
+                backup.volume() + SUFFIX);
+        for (int bytes = ImageLayout.MIN_BLOB_BYTES;
+            bytes <= ImageLayout.MAX_BLOB_BYTES;
+            bytes *= 2) {
+          var metadata =
+              new ImageMetadata(
+                  ImageMetadata.FORMAT, backup.sizeBytes(), bytes, UnitFormat.SECTOR_BYTES, null);
+          var table = SlotTable.fromContent(metadata.layout(), content);
+          if (table.isPresent()) {
+            return new BackupImage(backup, blobs, metadata, table.get());
+          }
+        }
+      } catch (Damaged | InvalidJsonException | IllegalArgumentException e) {
+        damage.addSuppressed(e);
+      }
+      throw damage;
+    }
   }
 
   static BackupImage open(BlobReader blobs, VolumeBackup backup) throws StorageSystemException {

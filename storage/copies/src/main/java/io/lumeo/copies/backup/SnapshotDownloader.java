@@ -9,11 +9,13 @@ import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.copies.TargetSpaceChecker;
 import io.lumeo.copies.restic.ResticId;
 import io.lumeo.copies.restic.TaskPipeline;
+import io.lumeo.problem.Remedy;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.CommandFailed;
+import io.lumeo.storage.StorageSystemException.Damaged;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
@@ -54,6 +56,16 @@ public final class SnapshotDownloader {
 
   /// The pool's snapshots and incomplete copies of the backup's volume.
   private final List<Volume> relatives;
+
+  /// The slots that a salvage has left as zeroes.
+  private final BitSet lostSlots = new BitSet();
+
+  private boolean isSalvaging;
+
+  /// The result of [#salvage].
+  ///
+  /// @param lost the ranges that could not be restored, which read as zeroes
+  public record SalvagedSnapshot(SnapshotCopyResult snapshot, List<VolumeRange> lost) {}
 
   /// @param inventory the target's inventory
   /// @param pool the target pool
@@ -96,8 +108,9 @@ public final class SnapshotDownloader {
     }
     for (var partial : relatives) {
       if (partial.isIncompleteCopy()
-          && VolumeTags.contentIn(partial.tags()).equals(Optional.of(backup.tree()))) {
-        long fetched = partial.readOnly() ? 0 : resume(partial, applier);
+          && VolumeTags.contentIn(partial.tags()).equals(Optional.of(identity(backup.tree())))) {
+        long fetched =
+            partial.readOnly() ? 0 : fill(partial.uuid(), applier, () -> resume(partial, applier));
         if (sealAndVerify(partial.uuid(), applier)) {
           return complete(partial.uuid(), partial.name(), fetched, Optional.empty(), applier);
         }
@@ -114,7 +127,7 @@ public final class SnapshotDownloader {
             .addTo(
                 List.of(
                     VolumeTags.copiedFrom("backup", backup.volume()),
-                    VolumeTags.content(backup.tree())));
+                    VolumeTags.content(identity(backup.tree()))));
     var copy =
         begin(
             new Change.BeginCopy(
@@ -122,18 +135,37 @@ public final class SnapshotDownloader {
                 name,
                 layout.sizeBytes(),
                 base.map(Volume::uuid).orElse(null),
-                backup.snapshotUuid(),
+                identity(backup.snapshotUuid()),
                 backup.volumeUuid(),
                 backup.takenAt(),
                 tags),
             applier);
-    if (base.isPresent()) {
-      extend(copy, base.get().sizeBytes(), applier);
-      zero(copy, slots);
-    }
-    long fetched = fetch(copy, slots);
+    long fetched =
+        fill(
+            copy,
+            applier,
+            () -> {
+              if (base.isPresent()) {
+                extend(copy, base.get().sizeBytes(), applier);
+                zero(copy, slots);
+              }
+              return fetch(copy, slots);
+            });
     requireMatch(sealAndVerify(copy, applier));
     return complete(copy, name, fetched, base.map(Volume::name), applier);
+  }
+
+  /// Like [#download], but leaves out the data that is damaged in the repository.
+  ///
+  /// @throws StorageSystemException if the repository as a whole or the target fails
+  public SalvagedSnapshot salvage(String name, SnapshotCopier.ChangeApplier applier)
+      throws StorageSystemException {
+    isSalvaging = true;
+    try {
+      return new SalvagedSnapshot(download(name, applier), layout.rangesOf(lostSlots));
+    } finally {
+      isSalvaging = false;
+    }
   }
 
   /// Rehearses a restore on a new machine: downloads everything into a temporary volume, verifies
@@ -179,6 +211,25 @@ public final class SnapshotDownloader {
   private interface Cleanup extends AutoCloseable {
     @Override
     void close() throws StorageSystemException;
+  }
+
+  private interface Transfer {
+    long run() throws StorageSystemException;
+  }
+
+  private long fill(String copy, SnapshotCopier.ChangeApplier applier, Transfer transfer)
+      throws StorageSystemException {
+    try {
+      return transfer.run();
+    } catch (StorageSystemException failure) {
+      targetSpace.cleanUp(copy, failure, !(failure instanceof Damaged), applier);
+      throw failure;
+    }
+  }
+
+  /// A salvaged snapshot gets other IDs, so that nothing takes it for an exact copy.
+  private String identity(String id) {
+    return isSalvaging ? UUID.nameUUIDFromBytes(("salvaged " + id).getBytes(UTF_8)).toString() : id;
   }
 
   private static boolean isComplete(Volume snapshot) {
@@ -240,7 +291,7 @@ public final class SnapshotDownloader {
   private boolean sealAndVerify(String copy, SnapshotCopier.ChangeApplier applier)
       throws StorageSystemException {
     applier.applyOrThrow(target, new Change.SealCopy(copy));
-    boolean equal = differingSlots(copy, layout.sizeBytes()).isEmpty();
+    boolean equal = differingSlots(copy, layout.sizeBytes()).equals(lostSlots);
     if (!equal) {
       applier.applyOrThrow(target, new Change.Purge(copy));
     }
@@ -314,6 +365,7 @@ public final class SnapshotDownloader {
   /// Downloads slots that are zeroes in the copy, and returns their size. A batch consists of whole
   /// slots, because its size is a multiple of every blob size.
   private long fetch(String copy, BitSet slots) throws StorageSystemException {
+    lostSlots.clear();
     var ranges = layout.rangesOf(withData(slots));
     long totalBytes = VolumeRange.totalBytes(ranges);
     var done = new AtomicLong();
@@ -326,7 +378,18 @@ public final class SnapshotDownloader {
         for (int slot : layout.slotsOf(batch).stream().toArray()) {
           long at = position;
           downloads.submit(() -> {
-            var content = image.read(slot);
+            byte[] content;
+            try {
+              content = image.read(slot);
+            } catch (Damaged e) {
+              if (!isSalvaging) {
+                throw new Damaged(
+                    e.getMessage() + "; --salvage restores the rest",
+                    e,
+                    e.problem().remedies().toArray(Remedy[]::new));
+              }
+              return () -> lostSlots.set(slot);
+            }
             return () -> {
               writeSparse(channel, at, content);
               progress.report("restore", done.addAndGet(content.length), totalBytes);
@@ -337,7 +400,7 @@ public final class SnapshotDownloader {
         downloads.awaitAll();
       }
     }
-    return totalBytes;
+    return done.get();
   }
 
   private static void writeSparse(VolumeRangeChannel channel, long position, byte[] content)

@@ -24,6 +24,9 @@ public record VerificationReport(int verified, long readBytes, List<DamagedObjec
   public record DamagedObject(String object, String message, List<AffectedBackup> affected) {
     /// The message, followed by the affected backups.
     public String describe() {
+      if (object.startsWith("keys/")) {
+        return message + "; restore it from a copy, or replace it with 'restic key'";
+      }
       return affected.isEmpty()
           ? message + "; no backup needs the damaged part, and the next prune removes it"
           : message
@@ -52,7 +55,8 @@ public record VerificationReport(int verified, long readBytes, List<DamagedObjec
       RepositoryChecker.DataSample sample,
       ProgressMonitor progress)
       throws StorageSystemException {
-    var result = RepositoryChecker.check(repository, selection, sample, progress);
+    var result =
+        RepositoryChecker.check(repository, selection, sample, new BackupValidator(), progress);
     var names =
         BackupListing.backupsIn(result.snapshots()).stream()
             .collect(Collectors.toMap(VolumeBackup::resticId, VolumeBackup::name));

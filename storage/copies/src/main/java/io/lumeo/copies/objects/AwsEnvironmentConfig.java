@@ -1,5 +1,6 @@
 package io.lumeo.copies.objects;
 
+import io.lumeo.common.text.UnitFormat;
 import io.lumeo.storage.StorageSystemException.InvalidArgument;
 import java.io.BufferedInputStream;
 import java.io.IOException;
@@ -40,6 +41,20 @@ final class AwsEnvironmentConfig {
 
   AwsEnvironmentConfig(Function<String, Optional<String>> environment) {
     this.environment = environment;
+  }
+
+  CacheDirectory cacheDirectory() {
+    return CacheDirectory.of(environment);
+  }
+
+  /// How long a request is repeated during an outage.
+  Duration retryLimit() throws InvalidArgument {
+    var text = environment.apply("LUMEO_S3_RETRY_FOR");
+    if (text.isPresent() && !text.get().matches("\\d{1,4}[smh]")) {
+      throw new InvalidArgument(
+          "LUMEO_S3_RETRY_FOR is invalid; expected a duration such as 30s or 5m");
+    }
+    return text.map(UnitFormat::parseDuration).orElse(OutageWaiter.DEFAULT_LIMIT);
   }
 
   /// Creates the HTTP client.

@@ -5,8 +5,10 @@ import io.lumeo.common.DurableFiles;
 import io.lumeo.copies.objects.ObjectStore.ObjectSummary;
 import io.lumeo.storage.IoExceptionMapper;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Cancelled;
 import io.lumeo.storage.StorageSystemException.Damaged;
 import io.lumeo.storage.StorageSystemException.Denied;
+import io.lumeo.storage.StorageSystemException.OutOfSpace;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.channels.Channels;
@@ -32,11 +34,23 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /// An [ObjectStore] of files that only their owner can access. The directory is created by the
 /// first write, but its parent is not: that may be a disk that is not mounted.
-record DirectoryObjectStore(Path root, RateLimiter limiter) implements ObjectStore {
+record DirectoryObjectStore(Path root, RateLimiter limiter, CacheDirectory cacheDirectory)
+    implements ObjectStore {
   private static final String STAGING = "tmp/";
+  private static final String RESERVE = "reserved-space";
+  private static final int RESERVE_UNIT_BYTES = 256 << 10;
+
+  /// Locks are smaller, and are written at any time.
+  private static final int LARGE_BYTES = 64 << 10;
+
+  /// Java does not expose errno.
+  private static final Pattern DISK_FULL = Pattern.compile("No space left|[Qq]uota exceeded");
 
   /// A staged file that has not been written for this long has no writer.
   private static final Duration ABANDONED = Duration.ofHours(1);
@@ -76,6 +90,12 @@ record DirectoryObjectStore(Path root, RateLimiter limiter) implements ObjectSto
       }
       DurableFiles.syncParentDirectory(file);
     } catch (IOException e) {
+      if (isFull(e, content.length)) {
+        throw new OutOfSpace(
+            "cannot write %s: no space is left on its disk; free some, or forget backups and prune the repository"
+                .formatted(root.resolve(key)),
+            0);
+      }
       throw failure("write", key, e);
     }
   }
@@ -128,9 +148,21 @@ record DirectoryObjectStore(Path root, RateLimiter limiter) implements ObjectSto
             @Override
             public FileVisitResult visitFileFailed(Path file, IOException error)
                 throws IOException {
-              return error instanceof NoSuchFileException
-                  ? FileVisitResult.CONTINUE
-                  : super.visitFileFailed(file, error);
+              if (error instanceof NoSuchFileException) {
+                return FileVisitResult.CONTINUE;
+              }
+              if (error instanceof AccessDeniedException || file.equals(root.resolve(directory))) {
+                throw error;
+              }
+              // One bad inode must not hide the other files. Reading this one reports the error.
+              objects.add(new ObjectSummary(root.relativize(file).toString(), 0, Instant.now()));
+              return FileVisitResult.CONTINUE;
+            }
+
+            @Override
+            public FileVisitResult postVisitDirectory(Path visited, @Nullable IOException error)
+                throws IOException {
+              return error == null ? FileVisitResult.CONTINUE : visitFileFailed(visited, error);
             }
           });
     } catch (IOException e) {
@@ -154,10 +186,41 @@ record DirectoryObjectStore(Path root, RateLimiter limiter) implements ObjectSto
   public void deleteIncompleteObjects() throws StorageSystemException {
     for (var staged : list(STAGING)) {
       if (staged.key().startsWith(STAGING + "lumeo-")
-          && staged.modifiedAt().plus(ABANDONED).isBefore(Instant.now())) {
+          && (staged.sizeBytes() > LARGE_BYTES
+              || staged.modifiedAt().plus(ABANDONED).isBefore(Instant.now()))) {
         delete(staged.key());
       }
     }
+  }
+
+  /// The content is random, or a file system could compress it.
+  @Override
+  public void reserve(long bytes) throws StorageSystemException {
+    long wanted = bytes - bytes % RESERVE_UNIT_BYTES;
+    if (wanted == 0) {
+      delete(RESERVE);
+      return;
+    }
+    var file = root.resolve(RESERVE);
+    if (file.toFile().length() >= wanted
+        || root.toFile().getUsableSpace() < wanted + RESERVE_UNIT_BYTES) {
+      return;
+    }
+    var content = new byte[Math.toIntExact(wanted)];
+    ThreadLocalRandom.current().nextBytes(content);
+    try {
+      new DirectoryObjectStore(root, RateLimiter.unlimited(), cacheDirectory).put(RESERVE, content);
+    } catch (OutOfSpace _) {
+      // The earlier reserve remains, and the next backup or prune tries again.
+    }
+  }
+
+  /// The free space decides if the system's messages are translated.
+  private boolean isFull(IOException error, int neededBytes) {
+    return DISK_FULL.matcher(String.valueOf(error.getMessage())).find()
+        || (Files.isWritable(root)
+            && root.toFile().getTotalSpace() > 0
+            && root.toFile().getUsableSpace() <= neededBytes);
   }
 
   private void createDirectory(Path directory) throws IOException {
@@ -183,12 +246,16 @@ record DirectoryObjectStore(Path root, RateLimiter limiter) implements ObjectSto
 
   private StorageSystemException failure(String verb, String key, IOException error) {
     var file = root.resolve(key);
+    if (Thread.currentThread().isInterrupted()) {
+      return new Cancelled("cannot %s %s: interrupted".formatted(verb, file));
+    }
     if (error instanceof AccessDeniedException) {
       return new Denied(
           "cannot %s %s: permission denied; run this as the repository's owner"
               .formatted(verb, file));
     }
     if (error instanceof FileSystemException
+        && !verb.equals("read")
         && Files.isDirectory(root)
         && !Files.isWritable(root)) {
       return new Denied("cannot %s %s: its file system is read-only".formatted(verb, file));

@@ -1,5 +1,6 @@
 package io.lumeo.copies.objects;
 
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Unsupported;
 import java.time.Instant;
@@ -70,10 +71,26 @@ public interface ObjectStore extends AutoCloseable {
             .formatted(name()));
   }
 
-  /// Deletes what killed writers have left of objects that they never completed.
+  /// Deletes what killed writers have left of objects that they never completed. The caller must
+  /// have excluded all writers of large objects.
   ///
   /// @throws StorageSystemException if the store is unreachable or rejects the request
   default void deleteIncompleteObjects() throws StorageSystemException {}
+
+  /// Keeps about this much space from all writers, if the store can and the space is free. 0
+  /// releases all of it.
+  ///
+  /// @throws StorageSystemException if the store rejects the request
+  default void reserve(long bytes) throws StorageSystemException {}
+
+  /// Where this machine may cache what it has read from the store.
+  default CacheDirectory cacheDirectory() {
+    return CacheDirectory.NONE;
+  }
+
+  /// Sets the monitor that is told, on any thread, when a request [waits][ProgressMonitor#waiting]
+  /// for its next attempt, and that can cancel the wait.
+  default void reportRetriesTo(ProgressMonitor progress) {}
 
   /// Closes the connections.
   @Override

@@ -38,7 +38,8 @@ public final class ObjectStores {
       throw new InvalidArgument(
           "unsupported repository address; specify a directory, s3://BUCKET/PREFIX or s3:https://HOST/BUCKET/PREFIX");
     }
-    return new DirectoryObjectStore(Path.of(address).toAbsolutePath().normalize(), uploads);
+    return new DirectoryObjectStore(
+        Path.of(address).toAbsolutePath().normalize(), uploads, CacheDirectory.of(environment));
   }
 
   /// Opens a read-only view of a versioned bucket with the oldest remaining version of every

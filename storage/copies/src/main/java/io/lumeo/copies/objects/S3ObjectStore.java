@@ -1,5 +1,6 @@
 package io.lumeo.copies.objects;
 
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.objects.ObjectStore.ObjectSummary;
 import io.lumeo.storage.StorageSystemException;
@@ -8,6 +9,7 @@ import io.lumeo.storage.StorageSystemException.CommandFailed;
 import io.lumeo.storage.StorageSystemException.Denied;
 import io.lumeo.storage.StorageSystemException.InvalidArgument;
 import io.lumeo.storage.StorageSystemException.NotFound;
+import io.lumeo.storage.StorageSystemException.OutOfSpace;
 import io.lumeo.storage.StorageSystemException.Unreachable;
 import io.lumeo.storage.StorageSystemException.Unsupported;
 import java.io.IOException;
@@ -24,6 +26,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -54,7 +57,12 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
 /// An [ObjectStore] in a bucket of any S3 server, on the AWS SDK. The server is not trusted:
 /// responses are bounded in size and time. Thread-safe.
 final class S3ObjectStore implements ObjectStore {
-  private static final int MAX_ATTEMPTS = 7;
+  /// The quick attempts of the SDK, after which the [OutageWaiter] decides. The SDK does not repeat
+  /// a request whose response has begun.
+  private static final int MAX_ATTEMPTS = 4;
+
+  private static final int SERVICE_UNAVAILABLE = 503;
+  private static final int INSUFFICIENT_STORAGE = 507;
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final int MIN_BYTES_PER_SECOND = 32 << 10;
   private static final int RANGE_NOT_SATISFIABLE = 416;
@@ -86,6 +94,8 @@ final class S3ObjectStore implements ObjectStore {
   private final S3Client client;
   private final Duration timeout;
   private final int parallelUploads;
+  private final OutageWaiter outage;
+  private final CacheDirectory cacheDirectory;
 
   /// A version of an object.
   record ObjectVersion(ObjectSummary object, String id) {}
@@ -96,8 +106,11 @@ final class S3ObjectStore implements ObjectStore {
       AwsEnvironmentConfig variables,
       BackoffStrategy backoff,
       Duration timeout,
+      OutageWaiter outage,
       RateLimiter uploads)
       throws InvalidArgument {
+    this.outage = outage;
+    cacheDirectory = variables.cacheDirectory();
     this.location = location;
     this.timeout = timeout;
     parallelUploads = uploads.parallelUploads();
@@ -139,8 +152,9 @@ final class S3ObjectStore implements ObjectStore {
       throws InvalidArgument {
     var backoff =
         BackoffStrategy.exponentialDelayHalfJitter(Duration.ofMillis(250), Duration.ofSeconds(20));
-    return new S3ObjectStore(
-        location, new AwsEnvironmentConfig(environment), backoff, TIMEOUT, uploads);
+    var variables = new AwsEnvironmentConfig(environment);
+    var outage = new OutageWaiter(variables.retryLimit(), System::nanoTime, LockSupport::parkNanos);
+    return new S3ObjectStore(location, variables, backoff, TIMEOUT, outage, uploads);
   }
 
   @Override
@@ -154,6 +168,16 @@ final class S3ObjectStore implements ObjectStore {
   }
 
   @Override
+  public CacheDirectory cacheDirectory() {
+    return cacheDirectory;
+  }
+
+  @Override
+  public void reportRetriesTo(ProgressMonitor progress) {
+    outage.reportTo(progress);
+  }
+
+  @Override
   public void put(String key, byte[] content) throws StorageSystemException {
     var request =
         PutObjectRequest.builder()
@@ -161,11 +185,7 @@ final class S3ObjectStore implements ObjectStore {
             .key(location.prefix() + key)
             .contentMD5(md5(content))
             .overrideConfiguration(limits(content.length, 0));
-    try {
-      client.putObject(request.build(), RequestBody.fromBytes(content));
-    } catch (RuntimeException e) {
-      throw failure("write " + key, e);
-    }
+    call("write " + key, () -> client.putObject(request.build(), RequestBody.fromBytes(content)));
   }
 
   @Override
@@ -188,11 +208,16 @@ final class S3ObjectStore implements ObjectStore {
             .bucket(location.bucket())
             .key(location.prefix() + key)
             .versionId(version)
-            .range(offset == null ? null : "bytes=%d-%d".formatted(offset, offset + maxBytes - 1))
+            // With a range, the response states its length even if a proxy drops Content-Length.
+            .range(
+                offset == null
+                    ? "bytes=0-"
+                    : "bytes=%d-%d".formatted(offset, offset + maxBytes - 1))
             .overrideConfiguration(limits(0, maxBytes));
 
     try {
-      var content = client.getObjectAsBytes(request.build()).asByteArrayUnsafe();
+      var content =
+          send("read " + key, () -> client.getObjectAsBytes(request.build())).asByteArrayUnsafe();
       if (content.length > maxBytes) {
         throw new ResponseSizeLimiter.ExceededException();
       }
@@ -278,7 +303,7 @@ final class S3ObjectStore implements ObjectStore {
                     .build())
             .overrideConfiguration(limits(0, 0));
     try {
-      client.putObjectRetention(request.build());
+      send("lock " + key, () -> client.putObjectRetention(request.build()));
     } catch (RuntimeException e) {
       if (isTransient(e) || !isRetained(key, version, retention)) {
         throw e instanceof S3Exception response && code(response).equals("InvalidRequest")
@@ -298,7 +323,7 @@ final class S3ObjectStore implements ObjectStore {
             .key(location.prefix() + key)
             .overrideConfiguration(limits(0, 0));
     try {
-      client.deleteObject(request.build());
+      send("delete " + key, () -> client.deleteObject(request.build()));
     } catch (NoSuchKeyException _) {
       // It is already gone.
     } catch (RuntimeException e) {
@@ -312,7 +337,8 @@ final class S3ObjectStore implements ObjectStore {
     http.close();
   }
 
-  private boolean isRetained(String key, String version, ObjectLockRequest wanted) {
+  private boolean isRetained(String key, String version, ObjectLockRequest wanted)
+      throws Cancelled {
     var request =
         GetObjectRetentionRequest.builder()
             .bucket(location.bucket())
@@ -320,7 +346,9 @@ final class S3ObjectStore implements ObjectStore {
             .versionId(version)
             .overrideConfiguration(limits(0, 0));
     try {
-      var present = client.getObjectRetention(request.build()).retention();
+      var present =
+          send("read the retention of " + key, () -> client.getObjectRetention(request.build()))
+              .retention();
       return present != null
           && present.retainUntilDate() != null
           && !present.retainUntilDate().isBefore(wanted.until())
@@ -375,10 +403,62 @@ final class S3ObjectStore implements ObjectStore {
 
   private <T> T call(String action, Supplier<T> request) throws StorageSystemException {
     try {
-      return request.get();
+      return send(action, request);
     } catch (RuntimeException e) {
       throw failure(action, e);
     }
+  }
+
+  /// Repeats a request during an outage, and throws its last error.
+  private <T> T send(String action, Supplier<T> request) throws Cancelled {
+    Long failingSince = null;
+    while (true) {
+      try {
+        var response = request.get();
+        outage.onAnswer(action);
+        return response;
+      } catch (NoSuchKeyException e) {
+        outage.onAnswer(action);
+        throw e;
+      } catch (RuntimeException e) {
+        failingSince = Objects.requireNonNullElseGet(failingSince, outage::nanos);
+        if (!isOutage(e)
+            || !outage.await(
+                action, failingSince, "cannot %s in %s: %s".formatted(action, name(), reason(e)))) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  /// Before the first answer, a failure to connect or a gateway's error suggests a wrong address.
+  private boolean isOutage(RuntimeException error) {
+    if (!isTransient(error)) {
+      return false;
+    }
+    if (error instanceof S3Exception response) {
+      return !response.isClockSkewException()
+          && (outage.hasAnswered()
+              || response.statusCode() == SERVICE_UNAVAILABLE
+              || !code(response).isEmpty());
+    }
+    return outage.hasAnswered()
+        || causes(error).stream()
+            .anyMatch(ResponseSizeLimiter.TruncatedException.class::isInstance);
+  }
+
+  private static String reason(RuntimeException error) {
+    return error instanceof S3Exception response
+        ? "the server returned %d %s".formatted(response.statusCode(), code(response)).strip()
+        : describe(causes(error).getLast());
+  }
+
+  /// Ceph and MinIO have codes for a quota. Backblaze B2 says so only in its message.
+  private static boolean isFull(S3Exception response) {
+    return response.statusCode() == INSUFFICIENT_STORAGE
+        || code(response).endsWith("QuotaExceeded")
+        || String.valueOf(response.awsErrorDetails().errorMessage())
+            .contains("storage cap exceeded");
   }
 
   private AwsRequestOverrideConfiguration limits(long sentBytes, int maxBytes) {
@@ -406,7 +486,7 @@ final class S3ObjectStore implements ObjectStore {
       return serverError(context, response);
     }
     var causes = causes(error);
-    var reason = describe(causes.getLast());
+    var reason = reason(error);
     if (causes.stream().anyMatch(ResponseSizeLimiter.ExceededException.class::isInstance)) {
       return new StorageSystemException.Damaged(
           context
@@ -467,13 +547,13 @@ final class S3ObjectStore implements ObjectStore {
 
   /// Leaves out the server's message, which can repeat the request with its session token.
   private static StorageSystemException serverError(String context, S3Exception response) {
-    var message =
-        context
-            + "the server returned %d %s".formatted(response.statusCode(), code(response)).strip()
-            + "; ";
+    var message = context + reason(response) + "; ";
+    if (isFull(response)) {
+      return new OutOfSpace(
+          message + "raise the bucket's quota, or forget backups and prune the repository", 0);
+    }
     if (isTransient(response) && !response.isClockSkewException()) {
-      return new Unreachable(
-          message + "the request failed %d times; try again later".formatted(MAX_ATTEMPTS));
+      return new Unreachable(message + "the request failed repeatedly; try again later");
     }
     return switch (code(response)) {
       case "NoSuchBucket" -> new NotFound(message + "create the bucket first, with any S3 client");

@@ -1,5 +1,6 @@
 package io.lumeo.copies.objects;
 
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.objects.ObjectStore.ObjectSummary;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Denied;
@@ -53,6 +54,16 @@ final class UndeletedBucketView implements ObjectStore {
   @Override
   public void delete(String key) throws Denied {
     throw readOnly();
+  }
+
+  @Override
+  public CacheDirectory cacheDirectory() {
+    return bucket.cacheDirectory();
+  }
+
+  @Override
+  public void reportRetriesTo(ProgressMonitor progress) {
+    bucket.reportRetriesTo(progress);
   }
 
   @Override

@@ -1,32 +1,62 @@
 package io.lumeo.copies.restic;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.copies.objects.ObjectStore.ObjectSummary;
+import io.lumeo.copies.restic.IndexCache.PackSize;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.CommandFailed;
+import io.lumeo.storage.StorageSystemException.Damaged;
+import java.sql.SQLException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.BitSet;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.EnumSet;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
+import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Optional;
+import java.util.Set;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
-/// Maps each blob of a repository to its best copy, in a few arrays. Blobs are numbered from 0 in
-/// the order in which they were added. Thread-safe.
-final class BlobIndex {
-  static final int BYTES_PER_BLOB = 60;
+/// Finds the copies of a repository's blobs. The blobs are in an [IndexCache], which is replaced
+/// whenever it fails. The state of the packs always comes from the repository. Thread-safe.
+final class BlobIndex implements AutoCloseable {
+  /// A batch takes about an eighth of the heap. Each one rewrites most pages of the cache.
+  private static final long BATCH_BLOBS = Math.min(Runtime.getRuntime().maxMemory() >> 10, 2 << 20);
 
-  private static final int PAGE_BLOBS = 4096;
+  /// A cache with fewer obsolete packs or index files is not worth replacing.
+  private static final int MIN_OBSOLETE = 1000;
 
-  /// The pack's number with the type in its lowest bit, the offset, and both lengths.
-  private static final int FIELDS = 4;
+  private final ResticRepository repository;
+  private final ProgressMonitor progress;
+  private final Mode mode;
+  private final Map<ResticId, ObjectSummary> files;
+  private final Set<ResticId> markers;
+  private final Map<ResticId, Long> stored = new HashMap<>();
+  private final Map<ResticId, PackStatus> packs = new HashMap<>();
+  private final Map<ResticId, String> unreadableFiles = new HashMap<>();
 
-  private final ResticIdList ids = new ResticIdList();
-  private final List<int[]> locations = new ArrayList<>();
-  private final List<PackStatus> packs = new ArrayList<>();
-  private final Map<ResticId, Integer> packNumbers = new HashMap<>();
+  /// The first is in use.
+  private final Deque<CacheLocation> locations;
 
-  /// Open addressing with linear probing. A cell holds a blob's number plus 1, or 0.
-  private int[] table = new int[1024];
+  private @Nullable IndexCache cache;
+
+  /// How much is read from the repository.
+  enum Mode {
+    /// Only new index files. A copy that is found may have been pruned.
+    UNCHECKED,
+    /// Also the list of packs, and the headers of those that are in no index file.
+    CHECKED,
+    /// Like `CHECKED`, after discarding the cache.
+    REBUILT,
+    /// Everything, into a database that is not shared.
+    UNCACHED
+  }
 
   /// The state of a pack, best first.
   enum PackState {
@@ -45,120 +75,280 @@ final class BlobIndex {
   /// @param sizeBytes the size that it should have
   record PackStatus(ResticId id, long sizeBytes, PackState state) {}
 
-  record BlobLocation(PackStatus pack, PackEntry entry) {}
+  /// @param position its number within the pack
+  record BlobLocation(PackStatus pack, int position, PackEntry entry) {}
 
-  /// Adds the blobs of a pack. A blob that is already known keeps its place unless this pack is
-  /// better.
-  synchronized void add(Pack pack, PackState state) {
-    int packNumber = packNumbers.computeIfAbsent(pack.id(), _ -> packs.size());
-    if (packNumber == packs.size()) {
-      packs.add(new PackStatus(pack.id(), pack.sizeBytes(), state));
+  private enum CacheLocation {
+    EXISTING_FILE,
+    NEW_FILE,
+    TEMPORARY_FILE,
+    MEMORY
+  }
+
+  private interface CacheCall<T> {
+    T run(IndexCache cache) throws SQLException;
+  }
+
+  BlobIndex(ResticRepository repository, Mode mode, ProgressMonitor progress)
+      throws StorageSystemException {
+    this.repository = repository;
+    this.mode = mode;
+    this.progress = progress;
+    files = repository.list(FileKind.INDEX);
+    markers = new HashSet<>(repository.list(FileKind.DAMAGE_MARKER).keySet());
+    if (mode != Mode.UNCHECKED) {
+      repository.list(FileKind.PACK).forEach((id, file) -> stored.put(id, file.sizeBytes()));
     }
-    for (var entry : pack.entries()) {
-      int blob = find(entry.type(), entry.id());
-      if (blob < 0) {
-        append(packNumber, entry);
-      } else if (state.compareTo(location(blob).pack().state()) < 0) {
-        place(blob, packNumber, entry);
+    var first =
+        switch (mode) {
+          case UNCHECKED, CHECKED -> CacheLocation.EXISTING_FILE;
+          case REBUILT -> CacheLocation.NEW_FILE;
+          case UNCACHED -> CacheLocation.TEMPORARY_FILE;
+        };
+    locations = new ArrayDeque<>(EnumSet.range(first, CacheLocation.MEMORY));
+    var _ = withCache(opened -> opened);
+  }
+
+  /// The copies of a blob, best first.
+  synchronized List<BlobLocation> locate(BlobType type, ResticId id) throws StorageSystemException {
+    var copies = new ArrayList<BlobLocation>();
+    for (var blob : withCache(opened -> opened.find(type, id))) {
+      var pack =
+          mode == Mode.UNCHECKED
+              ? status(blob.pack(), PackState.INDEXED)
+              : packs.get(blob.pack().id());
+      if (pack != null && pack.sizeBytes() == blob.pack().sizeBytes()) {
+        copies.add(new BlobLocation(pack, blob.position(), blob.entry()));
       }
     }
+    copies.sort(Comparator.comparing(copy -> copy.pack().state()));
+    return copies;
   }
 
-  /// Keeps writers from reusing the blobs of a pack.
-  synchronized void markDamaged(PackStatus pack) {
-    packs.set(
-        Objects.requireNonNull(packNumbers.get(pack.id())),
-        new PackStatus(pack.id(), pack.sizeBytes(), PackState.DAMAGED));
+  /// All blobs of a pack, by position. Requires [Mode#UNCACHED].
+  synchronized List<BlobLocation> blobsOf(PackStatus pack) throws StorageSystemException {
+    var entries = withCache(opened -> opened.pack(pack.id(), pack.sizeBytes())).entries();
+    return IntStream.range(0, entries.size())
+        .mapToObj(position -> new BlobLocation(pack, position, entries.get(position)))
+        .toList();
   }
 
-  /// The number of a blob; -1 if it is unknown.
-  synchronized int find(BlobType type, ResticId id) {
-    for (int cell = firstCell(id); table[cell] != 0; cell = (cell + 1) % table.length) {
-      int blob = table[cell] - 1;
-      if (ids.get(blob).equals(id) && type(blob) == type) {
-        return blob;
-      }
-    }
-    return -1;
+  /// Adds a pack that the caller has uploaded, and will list in an index file.
+  synchronized void add(Pack pack) throws StorageSystemException {
+    var _ =
+        withCache(opened -> {
+          opened.add(List.of(pack), Map.of());
+          return pack;
+        });
+    packs.put(pack.id(), new PackStatus(pack.id(), pack.sizeBytes(), PackState.INDEXED));
   }
 
-  synchronized Optional<BlobLocation> locate(BlobType type, ResticId id) {
-    int blob = find(type, id);
-    return blob < 0 ? Optional.empty() : Optional.of(location(blob));
-  }
-
-  synchronized BlobLocation location(int blob) {
-    return new BlobLocation(
-        packs.get(field(blob, 0) >>> 1),
-        new PackEntry(type(blob), ids.get(blob), field(blob, 1), field(blob, 2), field(blob, 3)));
-  }
-
-  synchronized int size() {
-    return ids.size();
+  /// Keeps writers from reusing the blobs of a pack, and returns whether the damage is new.
+  synchronized boolean markDamaged(PackStatus pack) {
+    packs.put(pack.id(), new PackStatus(pack.id(), pack.sizeBytes(), PackState.DAMAGED));
+    return markers.add(pack.id());
   }
 
   synchronized List<PackStatus> packs() {
-    return List.copyOf(packs);
+    return List.copyOf(packs.values());
   }
 
-  synchronized boolean hasPack(ResticId id) {
-    return packNumbers.containsKey(id);
+  /// The packs and index files that are marked as damaged.
+  synchronized Set<ResticId> markers() {
+    return Set.copyOf(markers);
   }
 
-  /// The numbers of some blobs, by their pack.
-  synchronized Map<PackStatus, int[]> groupByPack(BitSet blobs) {
-    var counts = new int[packs.size()];
-    blobs.stream().forEach(blob -> counts[field(blob, 0) >>> 1]++);
-    var groups = new LinkedHashMap<PackStatus, int[]>();
-    blobs.stream()
-        .forEach(blob -> {
-          int pack = field(blob, 0) >>> 1;
-          var group = groups.computeIfAbsent(packs.get(pack), _ -> new int[counts[pack]]);
-          group[group.length - counts[pack]--] = blob;
-        });
-    return groups;
+  /// An error message for each index file that was found damaged.
+  synchronized Map<ResticId, String> unreadableFiles() {
+    return Map.copyOf(unreadableFiles);
   }
 
-  private void append(int packNumber, PackEntry entry) {
-    int blob = ids.size();
-    ids.add(entry.id());
-    if (blob % PAGE_BLOBS == 0) {
-      locations.add(new int[PAGE_BLOBS * FIELDS]);
+  Mode mode() {
+    return mode;
+  }
+
+  Set<ResticId> files() {
+    return files.keySet();
+  }
+
+  /// The actual sizes of the packs that existed at the start.
+  Map<ResticId, Long> storedPacks() {
+    return stored;
+  }
+
+  /// Closes the database. A later call opens it again.
+  @Override
+  public synchronized void close() {
+    if (cache != null) {
+      cache.close();
+      cache = null;
     }
-    place(blob, packNumber, entry);
-    if (ids.size() > table.length / 4 * 3) {
-      table = new int[2 * table.length];
-      IntStream.range(0, blob).forEach(this::link);
+  }
+
+  private <T> T withCache(CacheCall<T> call) throws StorageSystemException {
+    while (true) {
+      try {
+        if (cache == null) {
+          cache = new IndexCache(database(), repository.key(), mode == Mode.UNCACHED);
+          load(cache);
+        }
+        return call.run(cache);
+      } catch (SQLException e) {
+        close();
+        abandonLocation(e);
+      } catch (StorageSystemException e) {
+        close();
+        throw e;
+      }
     }
-    link(blob);
   }
 
-  private void link(int blob) {
-    int cell = firstCell(ids.get(blob));
-    while (table[cell] != 0) {
-      cell = (cell + 1) % table.length;
+  private String database() {
+    return switch (locations.getFirst()) {
+      case EXISTING_FILE -> cacheFile(false);
+      case NEW_FILE -> cacheFile(true);
+      case TEMPORARY_FILE -> IndexCache.TEMPORARY;
+      case MEMORY -> IndexCache.IN_MEMORY;
+    };
+  }
+
+  private String cacheFile(boolean replace) {
+    var name =
+        HexFormat.of()
+            .formatHex(
+                repository.key().cacheMac().doFinal(repository.name().getBytes(UTF_8)), 0, 16);
+    return repository
+        .store()
+        .cacheDirectory()
+        .database(name, replace)
+        .map(file -> file.toUri().toString())
+        .orElse(IndexCache.TEMPORARY);
+  }
+
+  private void abandonLocation(SQLException failure) throws CommandFailed {
+    var message =
+        "cannot cache the index of %s: %s".formatted(repository.name(), failure.getMessage());
+    if (locations.size() == 1) {
+      throw new CommandFailed(message + "; check the free memory and disk space", failure);
     }
-    table[cell] = blob + 1;
+    if (locations.removeFirst() == CacheLocation.NEW_FILE) {
+      var _ = cacheFile(true); // it may have filled its disk
+      System.getLogger(BlobIndex.class.getName())
+          .log(System.Logger.Level.WARNING, message + "; set LUMEO_CACHE_DIR to another directory");
+    }
   }
 
-  private void place(int blob, int packNumber, PackEntry entry) {
-    var page = locations.get(blob / PAGE_BLOBS);
-    int at = blob % PAGE_BLOBS * FIELDS;
-    page[at] = packNumber << 1 | (entry.type() == BlobType.TREE ? 1 : 0);
-    page[at + 1] = entry.offset();
-    page[at + 2] = entry.lengthBytes();
-    page[at + 3] = entry.uncompressedBytes();
+  private void load(IndexCache target) throws SQLException, StorageSystemException {
+    var cached = target.files();
+    if (mode == Mode.CHECKED
+        && locations.getFirst() == CacheLocation.EXISTING_FILE
+        && (target.packCount() > 2L * stored.size() + MIN_OBSOLETE
+            || cached.size() > 4L * files.size() + MIN_OBSOLETE)) {
+      throw new SQLException("most of the cache is obsolete");
+    }
+    var batch = new Batch(target);
+    try (var requests = new TaskPipeline(4, progress)) {
+      long totalBytes = files.values().stream().mapToLong(ObjectSummary::sizeBytes).sum();
+      long doneBytes = 0;
+      for (var file : files.entrySet()) {
+        var summary = file.getValue();
+        var version =
+            file.getKey() + " " + summary.sizeBytes() + " " + summary.modifiedAt().toEpochMilli();
+        doneBytes += summary.sizeBytes();
+        if (!cached.contains(version) || markers.contains(file.getKey())) {
+          progress.report("read the index", doneBytes, totalBytes);
+          requests.submit(() -> readFile(file.getKey(), version, batch));
+          batch.flushIfFull();
+        } else if (mode != Mode.UNCHECKED) {
+          target.packsOf(version).forEach(pack -> register(pack, PackState.INDEXED));
+        }
+      }
+      requests.awaitAll();
+    }
+    readUnindexedPacks(batch);
+    batch.flush();
   }
 
-  private BlobType type(int blob) {
-    return (field(blob, 0) & 1) == 0 ? BlobType.DATA : BlobType.TREE;
+  private TaskPipeline.Completion readFile(ResticId id, String version, Batch batch)
+      throws StorageSystemException {
+    try {
+      var content = repository.load(FileKind.INDEX, id, Pack::fromIndex);
+      return () -> content.ifPresent(listed -> batch.addFile(version, listed));
+    } catch (Damaged e) {
+      return () -> unreadableFiles.put(id, e.getMessage());
+    }
   }
 
-  private int field(int blob, int field) {
-    return locations.get(blob / PAGE_BLOBS)[blob % PAGE_BLOBS * FIELDS + field];
+  private void readUnindexedPacks(Batch batch) throws SQLException, StorageSystemException {
+    try (var requests = new TaskPipeline(ResticRepository.PARALLEL_REQUESTS, progress)) {
+      for (var file : stored.entrySet()) {
+        var known = packs.get(file.getKey());
+        if (known == null || known.state() != PackState.INDEXED) {
+          requests.submit(() -> {
+            var header = Pack.readHeader(repository, file.getKey(), file.getValue());
+            return () -> header.ifPresent(pack -> batch.add(pack, PackState.UNINDEXED));
+          });
+          batch.flushIfFull();
+        }
+      }
+      requests.awaitAll();
+    }
   }
 
-  private int firstCell(ResticId id) {
-    return Math.floorMod(id.fourth(), table.length);
+  /// An index file may list only the first blobs of a pack, so the longest description wins.
+  private void register(PackSize pack, PackState ifIntact) {
+    if (mode != Mode.UNCHECKED) {
+      packs.merge(
+          pack.id(),
+          status(pack, ifIntact),
+          (known, other) -> other.sizeBytes() > known.sizeBytes() ? other : known);
+    }
+  }
+
+  private PackStatus status(PackSize pack, PackState ifIntact) {
+    long actualBytes =
+        mode == Mode.UNCHECKED ? pack.sizeBytes() : stored.getOrDefault(pack.id(), -1L);
+    var ifStored =
+        actualBytes != pack.sizeBytes() || markers.contains(pack.id())
+            ? PackState.DAMAGED
+            : ifIntact;
+    return new PackStatus(
+        pack.id(), pack.sizeBytes(), actualBytes < 0 ? PackState.MISSING : ifStored);
+  }
+
+  /// The packs and index files of the cache's next transaction.
+  private final class Batch {
+    private final IndexCache target;
+    private final List<Pack> newPacks = new ArrayList<>();
+    private final Map<String, List<Pack>> newFiles = new HashMap<>();
+    private long blobs;
+
+    Batch(IndexCache target) {
+      this.target = target;
+    }
+
+    void addFile(String version, List<Pack> listed) {
+      newFiles.put(version, listed);
+      listed.forEach(pack -> add(pack, PackState.INDEXED));
+    }
+
+    void add(Pack pack, PackState ifIntact) {
+      register(new PackSize(pack.id(), pack.sizeBytes()), ifIntact);
+      newPacks.add(pack);
+      blobs += pack.entries().size();
+    }
+
+    void flushIfFull() throws SQLException {
+      if (blobs >= BATCH_BLOBS) {
+        flush();
+      }
+    }
+
+    void flush() throws SQLException {
+      target.add(newPacks, newFiles);
+      newPacks.clear();
+      newFiles.clear();
+      blobs = 0;
+    }
   }
 }

@@ -6,6 +6,7 @@ import com.github.luben.zstd.ZstdInputStreamNoFinalizer;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
 import io.lumeo.copies.restic.BlobIndex.BlobLocation;
+import io.lumeo.copies.restic.BlobIndex.Mode;
 import io.lumeo.copies.restic.BlobIndex.PackStatus;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Damaged;
@@ -13,11 +14,9 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.security.DigestInputStream;
-import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import org.jspecify.annotations.Nullable;
+import java.util.OptionalInt;
 
 /// Reads blobs, and verifies each against its MAC and its ID. It takes no lock, so it works with
 /// read-only credentials. With others, it marks a damaged pack for later backups. Thread-safe.
@@ -28,19 +27,8 @@ public final class BlobReader {
   /// Whether the index may be replaced, because no lock keeps the packs in place.
   private final boolean reloads;
 
-  /// The index files of the last reload.
-  private @Nullable Set<ResticId> reloadedFiles;
-
   private interface BlobDecoder<T> {
     T decode(BlobLocation location, byte[] sealed) throws Damaged;
-  }
-
-  /// Receives the blobs of a snapshot.
-  interface BlobVisitor {
-    /// Returns whether to visit the children of a tree.
-    boolean visit(BlobType type, ResticId id) throws StorageSystemException;
-
-    void onUnreadableTree(ResticId id, Damaged error) throws StorageSystemException;
   }
 
   /// A reader for a caller that holds a lock.
@@ -60,7 +48,7 @@ public final class BlobReader {
   /// @throws StorageSystemException if the store is inaccessible
   public static BlobReader open(ResticRepository repository, ProgressMonitor progress)
       throws StorageSystemException {
-    return new BlobReader(repository, new IndexLoader(repository, progress).loadUnchecked(), true);
+    return new BlobReader(repository, new BlobIndex(repository, Mode.UNCHECKED, progress), true);
   }
 
   /// Reads a blob of a file.
@@ -77,31 +65,37 @@ public final class BlobReader {
     return read(BlobType.TREE, id, this::decodeTree);
   }
 
-  /// Visits a tree and everything below it.
-  void walk(ResticId root, BlobVisitor visitor) throws StorageSystemException {
-    var trees = new ArrayDeque<>(List.of(root));
-    while (!trees.isEmpty()) {
-      var tree = trees.pop();
-      if (!visitor.visit(BlobType.TREE, tree)) {
-        continue;
-      }
-      List<TreeNode> nodes = List.of();
-      try {
-        nodes = readTree(tree);
-      } catch (Damaged e) {
-        visitor.onUnreadableTree(tree, e);
-      }
-      for (var node : nodes) {
-        Optional.ofNullable(node.subtree()).ifPresent(trees::push);
-        for (var blob : node.content()) {
-          visitor.visit(BlobType.DATA, blob);
-        }
-      }
-    }
+  /// The length of a file's blob according to the index; empty if the blob is unknown.
+  ///
+  /// @throws StorageSystemException if the store is inaccessible
+  public OptionalInt lengthBytes(ResticId id) throws StorageSystemException {
+    return index.locate(BlobType.DATA, id).stream()
+        .map(BlobLocation::entry)
+        .mapToInt(entry ->
+            entry.isCompressed()
+                ? entry.uncompressedBytes()
+                : entry.lengthBytes() - ResticKey.OVERHEAD_BYTES)
+        .findFirst();
+  }
+
+  /// The encrypted bytes of one copy; empty if it is damaged.
+  ///
+  /// @param pack as much of its pack as could be read. A bad sector fails the read of a whole pack,
+  ///   but not those of its other blobs
+  Optional<byte[]> intactBytes(BlobLocation copy, byte[] pack) throws StorageSystemException {
+    var sealed = copy.entry().slice(pack);
+    return isIntact(copy, sealed) ? Optional.of(sealed) : intactBytes(copy);
+  }
+
+  /// Downloads the encrypted bytes of one copy; empty if it is damaged.
+  Optional<byte[]> intactBytes(BlobLocation copy) throws StorageSystemException {
+    return repository
+        .readPackIfPossible(copy.pack().id(), copy.entry().offset(), copy.entry().lengthBytes())
+        .filter(sealed -> isIntact(copy, sealed));
   }
 
   /// Whether the encrypted bytes are the blob.
-  boolean isIntact(BlobLocation location, byte[] sealed) {
+  private boolean isIntact(BlobLocation location, byte[] sealed) {
     try {
       var _ =
           location.entry().type() == BlobType.TREE
@@ -117,25 +111,43 @@ public final class BlobReader {
       throws StorageSystemException {
     while (true) {
       var current = index;
-      try {
-        var location =
-            current
-                .locate(type, id)
-                .orElseThrow(() -> repository.damaged("index", "lacks blob " + id));
-        var name = FileKind.PACK.key(location.pack().id());
-        var sealed =
-            repository
-                .store()
-                .getRange(name, location.entry().offset(), location.entry().lengthBytes())
-                .orElseThrow(() -> repository.damaged(name, "is missing"));
+      var copies = current.locate(type, id);
+      Damaged damage = null;
+      for (var copy : copies) {
         try {
-          return decoder.decode(location, sealed);
+          var content = readCopy(copy, decoder);
+          if (content.isPresent()) {
+            return content.get();
+          }
         } catch (Damaged e) {
-          markDamaged(current, location.pack(), e);
-          throw e;
+          markDamaged(current, copy.pack(), e);
+          damage = e;
         }
+      }
+      if (reloads && reload(current, damage == null)) {
+        continue;
+      }
+      if (damage != null) {
+        throw damage;
+      }
+      throw copies.isEmpty()
+          ? repository.damaged("index", "lacks blob " + id)
+          : repository.damaged(FileKind.PACK.key(copies.getFirst().pack().id()), "is missing");
+    }
+  }
+
+  /// Empty if the pack is missing. Reads twice if necessary: data can be altered in transit.
+  private <T> Optional<T> readCopy(BlobLocation copy, BlobDecoder<T> decoder)
+      throws StorageSystemException {
+    for (boolean isRepeat = false; ; isRepeat = true) {
+      var sealed =
+          repository.readPack(copy.pack().id(), copy.entry().offset(), copy.entry().lengthBytes());
+      try {
+        return sealed.isEmpty()
+            ? Optional.empty()
+            : Optional.of(decoder.decode(copy, sealed.get()));
       } catch (Damaged e) {
-        if (!reloads || !reload(current)) {
+        if (isRepeat) {
           throw e;
         }
       }
@@ -143,24 +155,32 @@ public final class BlobReader {
   }
 
   private void markDamaged(BlobIndex current, PackStatus pack, Damaged damage) {
-    current.markDamaged(pack);
     try {
-      repository.markDamaged(pack.id());
+      if (current.markDamaged(pack)) {
+        repository.markDamaged(pack.id());
+      }
     } catch (StorageSystemException e) {
       damage.addSuppressed(e); // the credentials may be read-only
     }
   }
 
-  /// Returns whether there is a newer index to try.
-  private synchronized boolean reload(BlobIndex failed) throws StorageSystemException {
-    if (index.equals(failed)) {
-      var loader = new IndexLoader(repository, ProgressMonitor.none());
-      if (loader.files().equals(reloadedFiles)) {
-        return false;
-      }
-      index = loader.load();
-      reloadedFiles = loader.files();
+  /// Returns whether there is a better index to try.
+  ///
+  /// @param isMissing whether no copy was found, which may be the fault of the cache
+  private synchronized boolean reload(BlobIndex failed, boolean isMissing)
+      throws StorageSystemException {
+    if (!index.equals(failed)) {
+      return true;
     }
+    repository.requireAccessible();
+    boolean isCurrent =
+        failed.mode() != Mode.UNCHECKED
+            && repository.list(FileKind.INDEX).keySet().equals(failed.files());
+    if (isCurrent && (!isMissing || failed.mode() == Mode.REBUILT)) {
+      return false;
+    }
+    index =
+        new BlobIndex(repository, isCurrent ? Mode.REBUILT : Mode.CHECKED, ProgressMonitor.none());
     return true;
   }
 

@@ -8,8 +8,8 @@ enum FileKind {
   INDEX("index/", 256 << 20),
   PACK("data/", 1 << 30),
 
-  /// Lumeo's addition, which restic ignores: an empty file says that the pack with its name is
-  /// damaged.
+  /// Lumeo's addition, which restic ignores: an empty file says that the pack or index file with
+  /// its name is damaged.
   DAMAGE_MARKER("damaged/", 0);
 
   final String directory;

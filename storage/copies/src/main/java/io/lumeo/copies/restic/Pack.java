@@ -6,6 +6,7 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,8 +25,7 @@ record Pack(ResticId id, List<PackEntry> entries) {
         + Integer.BYTES;
   }
 
-  /// Builds a pack file from encrypted blobs and their entries.
-  static byte[] encode(List<PackEntry> entries, List<byte[]> blobs, ResticKey key) {
+  static byte[] encodeHeader(List<PackEntry> entries) {
     var header = new byte[entries.stream().mapToInt(PackEntry::headerBytes).sum()];
     var fields = ByteBuffer.wrap(header).order(ByteOrder.LITTLE_ENDIAN);
     for (var entry : entries) {
@@ -40,7 +40,12 @@ record Pack(ResticId id, List<PackEntry> entries) {
       }
       fields.put(entry.id().toBytes());
     }
-    var sealed = key.encrypt(header);
+    return header;
+  }
+
+  /// Builds a pack file from encrypted blobs and their entries.
+  static byte[] encode(List<PackEntry> entries, List<byte[]> blobs, ResticKey key) {
+    var sealed = key.encrypt(encodeHeader(entries));
     var file =
         new byte
             [blobs.stream().mapToInt(blob -> blob.length).sum() + sealed.length + Integer.BYTES];
@@ -53,14 +58,13 @@ record Pack(ResticId id, List<PackEntry> entries) {
   /// Reads the header of a pack that is in no index; empty if the pack is damaged or gone.
   static Optional<Pack> readHeader(ResticRepository repository, ResticId id, long sizeBytes)
       throws StorageSystemException {
-    var name = FileKind.PACK.key(id);
+
     long end = sizeBytes - Integer.BYTES;
     int length =
         end < 0
             ? 0
             : repository
-                .store()
-                .getRange(name, end, Integer.BYTES)
+                .readPackIfPossible(id, end, Integer.BYTES)
                 .filter(bytes -> bytes.length == Integer.BYTES)
                 .map(bytes -> ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).getInt())
                 .orElse(0);
@@ -68,14 +72,13 @@ record Pack(ResticId id, List<PackEntry> entries) {
       return Optional.empty();
     }
     return repository
-        .store()
-        .getRange(name, end - length, length)
+        .readPackIfPossible(id, end - length, length)
         .flatMap(repository.key()::decrypt)
         .flatMap(header -> decodeHeader(id, header))
         .filter(pack -> pack.sizeBytes() == sizeBytes);
   }
 
-  private static Optional<Pack> decodeHeader(ResticId id, byte[] header) {
+  static Optional<Pack> decodeHeader(ResticId id, byte[] header) {
     var fields = ByteBuffer.wrap(header).order(ByteOrder.LITTLE_ENDIAN);
     var entries = new ArrayList<PackEntry>();
     try {
@@ -99,7 +102,8 @@ record Pack(ResticId id, List<PackEntry> entries) {
     return Optional.of(new Pack(id, entries));
   }
 
-  /// Reads the packs of an index file.
+  /// Reads the packs of an index file. Old versions of restic could spread a pack over two files; a
+  /// part with gaps is left out, so that the pack's header is read instead.
   static List<Pack> fromIndex(@Nullable Object json) throws InvalidJsonException {
     var packs = new ArrayList<Pack>();
     for (var pack : ResticJson.list(json, "packs")) {
@@ -119,9 +123,23 @@ record Pack(ResticId id, List<PackEntry> entries) {
                 ResticJson.number(blob, "length"),
                 ResticJson.number(blob, "uncompressed_length")));
       }
-      packs.add(new Pack(ResticJson.id(pack, "id"), entries));
+      entries.sort(Comparator.comparingInt(PackEntry::offset));
+      if (isContiguous(entries)) {
+        packs.add(new Pack(ResticJson.id(pack, "id"), entries));
+      }
     }
     return packs;
+  }
+
+  private static boolean isContiguous(List<PackEntry> entries) {
+    long end = 0;
+    for (var entry : entries) {
+      if (entry.offset() != end) {
+        return false;
+      }
+      end += entry.lengthBytes();
+    }
+    return true;
   }
 
   /// The pack's element of an index file.

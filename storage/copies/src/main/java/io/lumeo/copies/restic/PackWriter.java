@@ -6,26 +6,29 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
 
 /// Collects encrypted blobs into packs, uploads several packs at once, and writes index files for
 /// the packs that have arrived. Not thread-safe.
 final class PackWriter implements AutoCloseable {
-  private static final int PACK_BYTES = 16 << 20;
+  static final int PACK_BYTES = 16 << 20;
 
   /// Limits a pack's header, and keeps an index file below restic's 8 MiB.
-  private static final int MAX_BLOBS = 16_384;
+  static final int MAX_BLOBS = 16_384;
 
   /// The next backup reads the header of each pack that an interrupted one did not index.
-  private static final int MAX_UNINDEXED_PACKS = 512;
+  static final int MAX_UNINDEXED_PACKS = 512;
 
   private final ResticRepository repository;
-  private final Consumer<Pack> onUploaded;
+  private final PackConsumer onUploaded;
   private final TaskPipeline uploads;
   private final Map<BlobType, OpenPack> open = new EnumMap<>(BlobType.class);
   private final List<Pack> unindexed = new ArrayList<>();
   private int unindexedBlobs;
   private long sentBytes;
+
+  interface PackConsumer {
+    void accept(Pack pack) throws StorageSystemException;
+  }
 
   private static final class OpenPack {
     final List<PackEntry> entries = new ArrayList<>();
@@ -33,7 +36,7 @@ final class PackWriter implements AutoCloseable {
     int sizeBytes;
   }
 
-  PackWriter(ResticRepository repository, ProgressMonitor progress, Consumer<Pack> onUploaded) {
+  PackWriter(ResticRepository repository, ProgressMonitor progress, PackConsumer onUploaded) {
     this.repository = repository;
     this.onUploaded = onUploaded;
     uploads = new TaskPipeline(repository.store().parallelUploads(), progress);

@@ -1,15 +1,17 @@
 package io.lumeo.copies.restic;
 
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.copies.restic.BlobIndex.BlobLocation;
 import io.lumeo.copies.restic.BlobIndex.PackState;
 import io.lumeo.copies.restic.BlobIndex.PackStatus;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.CommandFailed;
 import io.lumeo.storage.StorageSystemException.Damaged;
 import io.lumeo.storage.StorageSystemException.Denied;
+import io.lumeo.storage.StorageSystemException.OutOfSpace;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.BitSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +19,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Verifies snapshots, and finds the snapshots that each damaged object affects. A damaged pack
@@ -27,8 +28,21 @@ public final class RepositoryChecker {
   private final ProgressMonitor progress;
   private final @Nullable RepositoryLock lock;
   private final Map<String, String> reasons = new TreeMap<>();
-  private final Map<ResticId, Set<ResticId>> damagedBlobs = new HashMap<>();
+  private final Map<String, Set<ResticId>> affected = new HashMap<>();
+  private final BlobSet damagedBlobs = new BlobSet();
+  private final Set<ResticId> readPacks = new HashSet<>();
+  private final BlobIndex index;
+  private final BlobReader reader;
   private long readBytes;
+
+  /// Checks what a restore requires of a snapshot besides intact blobs.
+  @FunctionalInterface
+  public interface SnapshotValidator {
+    /// Validates a snapshot. Those of one source are passed in succession.
+    ///
+    /// @throws Damaged if a restore would refuse it
+    void validate(ResticSnapshot snapshot, BlobReader blobs) throws StorageSystemException;
+  }
 
   /// One of `parts` disjoint samples of the packs, which together cover them all.
   ///
@@ -64,7 +78,12 @@ public final class RepositoryChecker {
       List<ResticSnapshot> snapshots, long readBytes, List<ObjectDamage> damage) {}
 
   private RepositoryChecker(
-      ResticRepository repository, @Nullable RepositoryLock lock, ProgressMonitor progress) {
+      ResticRepository repository,
+      @Nullable RepositoryLock lock,
+      BlobIndex index,
+      ProgressMonitor progress) {
+    this.index = index;
+    this.reader = new BlobReader(repository, index);
     this.repository = repository;
     this.lock = lock;
     this.progress = progress;
@@ -78,45 +97,67 @@ public final class RepositoryChecker {
       ResticRepository repository,
       Predicate<ResticSnapshot> selection,
       DataSample sample,
+      SnapshotValidator validator,
       ProgressMonitor progress)
       throws StorageSystemException {
     try (var lock = lockIfWritable(repository)) {
-      return new RepositoryChecker(repository, lock, progress).check(selection, sample);
+      var listing = repository.snapshots(); // before the index, which then covers them
+      try (var index = new BlobIndex(repository, BlobIndex.Mode.UNCACHED, progress)) {
+        return new RepositoryChecker(repository, lock, index, progress)
+            .run(listing, selection, sample, validator);
+      }
     }
   }
 
   private static @Nullable RepositoryLock lockIfWritable(ResticRepository repository)
       throws StorageSystemException {
     try {
-      return RepositoryLock.shared(repository);
+      return RepositoryLock.sharedEvenIfFull(repository);
     } catch (Denied _) {
       return null;
     }
   }
 
-  private CheckResult check(Predicate<ResticSnapshot> selection, DataSample sample)
+  private CheckResult run(
+      ResticRepository.SnapshotListing listing,
+      Predicate<ResticSnapshot> selection,
+      DataSample sample,
+      SnapshotValidator validator)
       throws StorageSystemException {
-    var listing = repository.snapshots();
-    var affected = new HashMap<String, Set<ResticId>>();
-    listing
-        .unreadable()
-        .forEach((id, message) -> {
-          reasons.put(FileKind.SNAPSHOT.key(id), message);
-          affected.put(FileKind.SNAPSHOT.key(id), Set.of(id));
-        });
-    readPacks(listing.snapshots().stream().filter(selection).toList(), sample);
-    if (!reasons.isEmpty()) {
-      // With the new markers, the index prefers intact copies of damaged blobs.
-      var index = new IndexLoader(repository, progress).load();
-      for (var snapshot : listing.snapshots()) {
-        scan(
-            snapshot,
-            index,
-            new BitSet(),
-            object ->
-                affected.computeIfAbsent(object, _ -> new LinkedHashSet<>()).add(snapshot.id()));
+    listing.unreadable().forEach(this::reportSnapshot);
+    checkKeys();
+    for (var file : index.unreadableFiles().entrySet()) {
+      mark(FileKind.INDEX, file.getKey(), file.getValue());
+    }
+    var selected = SnapshotWalker.bySource(listing.snapshots().stream().filter(selection).toList());
+    var invalid = new HashMap<ResticId, String>();
+    for (var snapshot : selected) {
+      keepAlive();
+      try {
+        validator.validate(snapshot, reader);
+      } catch (Damaged e) {
+        invalid.put(snapshot.id(), e.getMessage());
       }
     }
+    // Damage makes snapshots depend on other copies of their blobs, which must be read too.
+    int known;
+    do {
+      known = reasons.size();
+      readUsedPacks(selected, sample);
+    } while (reasons.size() > known);
+    if (!reasons.isEmpty()) {
+      for (var snapshot : listing.snapshots()) {
+        scan(
+            new SnapshotWalker(reader),
+            snapshot,
+            new BlobSet(),
+            object -> {
+              affected.computeIfAbsent(object, _ -> new LinkedHashSet<>()).add(snapshot.id());
+              invalid.remove(snapshot.id());
+            });
+      }
+    }
+    invalid.forEach(this::reportSnapshot);
     var damage = new ArrayList<ObjectDamage>();
     reasons.forEach((object, message) ->
         damage.add(
@@ -125,128 +166,157 @@ public final class RepositoryChecker {
     return new CheckResult(listing.snapshots(), readBytes, damage);
   }
 
-  private void readPacks(List<ResticSnapshot> snapshots, DataSample sample)
-      throws StorageSystemException {
-    var loader = new IndexLoader(repository, progress);
-    var index = loader.load();
-    loader.unreadableFiles().forEach((id, message) -> reasons.put(FileKind.INDEX.key(id), message));
-    var used = new BitSet();
-    for (var snapshot : snapshots) {
-      scan(snapshot, index, used, _ -> {});
+  private void checkKeys() throws StorageSystemException {
+    for (var key : repository.list(FileKind.KEY).keySet()) {
+      try {
+        var _ = repository.readVerified(FileKind.KEY, key);
+      } catch (Damaged e) {
+        reasons.put(FileKind.KEY.key(key), e.getMessage());
+      }
     }
-    var all = new BitSet();
-    all.set(0, index.size());
-    var packs = index.groupByPack(all);
-    packs
-        .entrySet()
-        .removeIf(pack ->
-            !mustRead(pack.getKey(), Arrays.stream(pack.getValue()).anyMatch(used::get), sample));
-    long totalBytes = packs.keySet().stream().mapToLong(PackStatus::sizeBytes).sum();
-    var reader = new BlobReader(repository, index);
+  }
+
+  private void readUsedPacks(List<ResticSnapshot> snapshots, DataSample sample)
+      throws StorageSystemException {
+    var used = new BlobSet();
+    var walker = new SnapshotWalker(reader);
+    for (var snapshot : snapshots) {
+      scan(walker, snapshot, used, _ -> {});
+    }
+    var packs =
+        index.packs().stream()
+            .filter(pack ->
+                !readPacks.contains(pack.id()) && mustRead(pack, used.bytesIn(pack) > 0, sample))
+            .toList();
+    long totalBytes = readBytes + packs.stream().mapToLong(PackStatus::sizeBytes).sum();
     try (var downloads = new TaskPipeline(4, progress)) {
-      for (var pack : packs.entrySet()) {
+      for (var pack : packs) {
         keepAlive();
-        downloads.submit(() -> {
-          var status = pack.getKey();
-          var file =
-              repository
-                  .store()
-                  .getRange(
-                      FileKind.PACK.key(status.id()), 0, Math.toIntExact(status.sizeBytes() + 1))
-                  .orElse(new byte[0]);
-          var damaged =
-              Arrays.stream(pack.getValue())
-                  .mapToObj(index::location)
-                  .filter(blob -> !reader.isIntact(blob, blob.entry().slice(file)))
-                  .map(blob -> blob.entry().id())
-                  .collect(Collectors.toSet());
-          boolean intact = damaged.isEmpty() && ResticId.of(file).equals(status.id());
-          int length = file.length;
-          return () -> {
-            readBytes += length;
-            progress.report("verify", readBytes, totalBytes);
-            record(status, intact, length, damaged);
-          };
-        });
+        readPacks.add(pack.id());
+        downloads.submit(() -> readPack(pack, totalBytes));
       }
       downloads.awaitAll();
     }
   }
 
   /// Known damage is read whatever the sample, to find the blobs that it affects.
-  private boolean mustRead(PackStatus pack, boolean isUsed, DataSample sample) {
+  private static boolean mustRead(PackStatus pack, boolean isUsed, DataSample sample) {
     return switch (pack.state()) {
       case MISSING -> false;
       case DAMAGED -> true;
-      case INDEXED, UNINDEXED ->
-          isUsed
-              && (sample.contains(pack.id()) || reasons.containsKey(FileKind.PACK.key(pack.id())));
+      case INDEXED, UNINDEXED -> isUsed && sample.contains(pack.id());
     };
   }
 
-  private void record(PackStatus pack, boolean intact, int lengthBytes, Set<ResticId> blobs)
+  private TaskPipeline.Completion readPack(PackStatus pack, long totalBytes)
       throws StorageSystemException {
-
-    if (!intact) {
-      report(
-          FileKind.PACK.key(pack.id()),
-          lengthBytes < pack.sizeBytes() ? "is truncated" : "does not match its checksum");
-      damagedBlobs.put(pack.id(), blobs);
+    var first = download(pack);
+    var file =
+        first.error() == null ? first : download(pack); // it may have been altered in transit
+    var damaged = new ArrayList<BlobLocation>();
+    for (var blob : index.blobsOf(pack)) {
+      if (reader.intactBytes(blob, file.content()).isEmpty()) {
+        damaged.add(blob);
+      }
     }
-    if (lock != null && !intact) {
-      repository.markDamaged(pack.id());
-    } else if (lock != null && pack.state() == PackState.DAMAGED) {
-      repository
-          .store()
-          .delete(FileKind.DAMAGE_MARKER.key(pack.id())); // the pack was restored from a copy
+    int length = file.content().length;
+    var error =
+        file.error() == null && !damaged.isEmpty()
+            ? describe(pack, "has a damaged blob")
+            : file.error();
+    return () -> {
+      readBytes += length;
+      progress.report("verify", readBytes, totalBytes);
+      damaged.forEach(damagedBlobs::add);
+      if (error != null) {
+        index.markDamaged(pack);
+        mark(FileKind.PACK, pack.id(), error);
+      } else if (lock != null && pack.state() == PackState.DAMAGED) {
+        // The pack was restored from a copy.
+        repository.store().delete(FileKind.DAMAGE_MARKER.key(pack.id()));
+      }
+    };
+  }
+
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  private record PackDownload(byte[] content, @Nullable String error) {}
+
+  private PackDownload download(PackStatus pack) throws StorageSystemException {
+    try {
+      var file = repository.readPack(pack.id(), 0, pack.sizeBytes() + 1).orElse(new byte[0]);
+      var problem = file.length < pack.sizeBytes() ? "is truncated" : "does not match its checksum";
+      return new PackDownload(
+          file, ResticId.of(file).equals(pack.id()) ? null : describe(pack, problem));
+    } catch (Damaged e) {
+      return new PackDownload(new byte[0], e.getMessage());
+    }
+  }
+
+  private String describe(PackStatus pack, String problem) {
+    return repository.damaged(FileKind.PACK.key(pack.id()), problem).getMessage();
+  }
+
+  private void mark(FileKind kind, ResticId file, String message) throws StorageSystemException {
+    try {
+      repository.markDamaged(file);
+      reasons.put(kind.key(file), message);
+    } catch (Denied | OutOfSpace | CommandFailed e) {
+      reasons.put(
+          kind.key(file),
+          "%s; later backups may rely on it until a verification can mark it (%s)"
+              .formatted(message, e.getMessage()));
     }
   }
 
   /// Adds a snapshot's blobs to `seen`, and reports each object that it needs and that is known to
   /// be damaged.
   private void scan(
-      ResticSnapshot snapshot, BlobIndex index, BitSet seen, Consumer<String> onDamage)
+      SnapshotWalker walker, ResticSnapshot snapshot, BlobSet seen, Consumer<String> onDamage)
       throws StorageSystemException {
-    new BlobReader(repository, index)
-        .walk(
-            snapshot.tree(),
-            new BlobReader.BlobVisitor() {
-              @Override
-              public boolean visit(BlobType type, ResticId id) throws StorageSystemException {
-                if (type == BlobType.TREE) {
-                  keepAlive();
-                }
-                int blob = index.find(type, id);
-                if (blob < 0) {
-                  onDamage.accept(report("data", "lacks blobs that are in no index either"));
-                  return false;
-                }
-                if (seen.get(blob)) {
-                  return false;
-                }
-                seen.set(blob);
-                var pack = index.location(blob).pack();
-                if (pack.state() == PackState.MISSING) {
-                  onDamage.accept(report(FileKind.PACK.key(pack.id()), "is missing"));
-                } else if (damagedBlobs.getOrDefault(pack.id(), Set.of()).contains(id)) {
-                  onDamage.accept(FileKind.PACK.key(pack.id()));
-                } else if (pack.state() == PackState.UNINDEXED) {
-                  onDamage.accept(
-                      report(
-                          "index",
-                          "lacks packs that are in use, so only Lumeo can read them until the next prune"));
-                }
-                return true;
-              }
+    walker.walk(
+        snapshot,
+        new SnapshotWalker.BlobVisitor() {
+          @Override
+          public boolean visit(BlobType type, ResticId id) throws StorageSystemException {
+            if (type == BlobType.TREE) {
+              keepAlive();
+            }
+            var copies = index.locate(type, id);
+            if (copies.isEmpty()) {
+              onDamage.accept(report("data", "lacks blobs that are in no index either"));
+              return false;
+            }
+            var copy =
+                copies.stream()
+                    .filter(one -> !damagedBlobs.contains(one))
+                    .findFirst()
+                    .orElse(copies.getFirst());
+            var pack = copy.pack();
+            if (pack.state() == PackState.MISSING) {
+              onDamage.accept(report(FileKind.PACK.key(pack.id()), "is missing"));
+            } else if (damagedBlobs.contains(copy)) {
+              onDamage.accept(FileKind.PACK.key(pack.id()));
+            } else if (pack.state() == PackState.UNINDEXED) {
+              onDamage.accept(
+                  report(
+                      "index",
+                      "lacks packs that are in use, so only Lumeo can read them until the next prune"));
+            }
+            return seen.add(copy);
+          }
 
-              @Override
-              public void onUnreadableTree(ResticId id, Damaged error) {
-                var name =
-                    FileKind.PACK.key(index.locate(BlobType.TREE, id).orElseThrow().pack().id());
-                reasons.putIfAbsent(name, error.getMessage());
-                onDamage.accept(name);
-              }
-            });
+          @Override
+          public void onUnreadableTree(ResticId id, Damaged error) throws StorageSystemException {
+            var name = FileKind.PACK.key(index.locate(BlobType.TREE, id).getFirst().pack().id());
+            reasons.putIfAbsent(name, error.getMessage());
+            onDamage.accept(name);
+          }
+        });
+  }
+
+  private void reportSnapshot(ResticId id, String message) {
+    reasons.put(FileKind.SNAPSHOT.key(id), message);
+    affected.put(FileKind.SNAPSHOT.key(id), Set.of(id));
   }
 
   private String report(String object, String problem) {

@@ -7,6 +7,7 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Busy;
 import io.lumeo.storage.StorageSystemException.CommandFailed;
 import io.lumeo.storage.StorageSystemException.Damaged;
+import io.lumeo.storage.StorageSystemException.OutOfSpace;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
@@ -21,8 +22,11 @@ import org.jspecify.annotations.Nullable;
 /// exclusive lock. Thread-safe.
 ///
 /// A process writes its lock and then reads all others, so of two that conflict, at least one gives
-/// up. A stale lock is deleted, never ignored, so its holder notices at the next renewal. restic's
-/// own locks never become stale, because restic 0.14 would not notice.
+/// up. A stale lock is deleted, never ignored, so its holder notices at the next renewal.
+///
+/// The operations that free space must work in a repository that is too full for a lock. No backup
+/// can start there either. They check the other locks, and write theirs at the first renewal that
+/// can.
 final class RepositoryLock implements AutoCloseable {
   static final Duration RENEW_AFTER = Duration.ofMinutes(5);
   static final Duration STALE_AFTER = Duration.ofMinutes(30);
@@ -34,7 +38,11 @@ final class RepositoryLock implements AutoCloseable {
 
   private final ResticRepository repository;
   private final boolean exclusive;
-  private ResticId id;
+  private final boolean evenIfFull;
+
+  /// Null while it does not fit.
+  private @Nullable ResticId id;
+
   private Instant renewedAt;
   private boolean isLost;
   private boolean isClosed;
@@ -43,32 +51,40 @@ final class RepositoryLock implements AutoCloseable {
   private final ScheduledExecutorService timer =
       Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().factory());
 
-  private record Holder(boolean exclusive, String host, int pid, String pidScope) {
-    static final Holder UNKNOWN = new Holder(true, "an unknown host", 0, "unknown");
+  private record Holder(boolean exclusive, String host, String user, int pid, String pidScope) {
+    static final Holder UNKNOWN = new Holder(true, "an unknown host", "", 0, "unknown");
 
     static Holder read(@Nullable Object json) throws InvalidJsonException {
       return new Holder(
           Objects.equals(Json.at(json, "exclusive"), true),
           ResticJson.textOrEmpty(json, "hostname"),
+          ResticJson.textOrEmpty(json, "username"),
           ResticJson.number(json, "pid"),
           ResticJson.textOrEmpty(json, PID_SCOPE));
     }
 
-    boolean isRestic() {
-      return pidScope.isEmpty();
-    }
-
-    boolean isDead() {
-      return pidScope.equals(LocalProcess.PID_SCOPE) && ProcessHandle.of(pid).isEmpty();
+    /// A suspended restic keeps its lock, because restic 0.14 would not notice the loss.
+    boolean isStale(boolean isOld) {
+      if (pidScope.isEmpty()
+          && host.equals(LocalProcess.HOST)
+          && LocalProcess.seesProcessesOf(user)) {
+        var names = LocalProcess.namesOf(pid);
+        return names
+            .map(all ->
+                all.isEmpty() || (isOld && all.stream().noneMatch(name -> name.contains("restic"))))
+            .orElse(isOld);
+      }
+      return isOld || (pidScope.equals(LocalProcess.PID_SCOPE) && ProcessHandle.of(pid).isEmpty());
     }
   }
 
-  private RepositoryLock(ResticRepository repository, boolean exclusive)
+  private RepositoryLock(ResticRepository repository, boolean exclusive, boolean evenIfFull)
       throws StorageSystemException {
     this.repository = repository;
     this.exclusive = exclusive;
+    this.evenIfFull = evenIfFull;
     renewedAt = repository.now();
-    id = write(renewedAt);
+    id = tryWrite(renewedAt);
     try {
       checkOthers();
     } catch (StorageSystemException failure) {
@@ -79,11 +95,23 @@ final class RepositoryLock implements AutoCloseable {
   }
 
   static RepositoryLock shared(ResticRepository repository) throws StorageSystemException {
-    return new RepositoryLock(repository, false).startTimer();
+    return new RepositoryLock(repository, false, false).startTimer();
   }
 
-  static RepositoryLock exclusive(ResticRepository repository) throws StorageSystemException {
-    return new RepositoryLock(repository, true).startTimer();
+  static RepositoryLock sharedEvenIfFull(ResticRepository repository)
+      throws StorageSystemException {
+    return new RepositoryLock(repository, false, true).startTimer();
+  }
+
+  static RepositoryLock exclusiveEvenIfFull(ResticRepository repository)
+      throws StorageSystemException {
+    return new RepositoryLock(repository, true, true).startTimer();
+  }
+
+  synchronized void requireWritten() throws OutOfSpace {
+    if (id == null) {
+      throw new OutOfSpace("%s is too full for a lock".formatted(repository.name()), 0);
+    }
   }
 
   /// Fails if the lock is lost, without a request unless a renewal is due.
@@ -96,12 +124,24 @@ final class RepositoryLock implements AutoCloseable {
   /// Confirms that the lock has been held without interruption.
   synchronized void renew() throws StorageSystemException {
     var now = repository.now();
-    var previous = FileKind.LOCK.key(id);
-    var next = write(now);
-    isLost |= repository.store().getRange(previous, 0, 1).isEmpty();
-    id = next;
+    var previous = id;
+    var next = tryWrite(now);
+    if (previous == null) {
+      id = next;
+      try {
+        checkOthers();
+      } catch (StorageSystemException e) {
+        isLost = true;
+        throw e;
+      }
+    } else {
+      isLost |= repository.store().getRange(FileKind.LOCK.key(previous), 0, 1).isEmpty();
+      if (next != null) {
+        id = next;
+        repository.store().delete(FileKind.LOCK.key(previous));
+      }
+    }
     renewedAt = now;
-    repository.store().delete(previous);
     if (isLost) {
       throw new Busy(
           "the lock on %s has expired or was removed; run the command again"
@@ -117,7 +157,9 @@ final class RepositoryLock implements AutoCloseable {
 
     boolean interrupted = Thread.interrupted();
     try {
-      repository.store().delete(FileKind.LOCK.key(id));
+      if (id != null) {
+        repository.store().delete(FileKind.LOCK.key(id));
+      }
     } finally {
       if (interrupted) {
         Thread.currentThread().interrupt();
@@ -138,6 +180,17 @@ final class RepositoryLock implements AutoCloseable {
     } catch (StorageSystemException _) {
       // The renewal stays due or the lock is lost, so the holder's own next call fails or succeeds
       // in its place.
+    }
+  }
+
+  private @Nullable ResticId tryWrite(Instant now) throws StorageSystemException {
+    try {
+      return write(now);
+    } catch (OutOfSpace e) {
+      if (!evenIfFull) {
+        throw e;
+      }
+      return null;
     }
   }
 
@@ -173,31 +226,28 @@ final class RepositoryLock implements AutoCloseable {
   private boolean scanOthers() throws StorageSystemException {
     var locks = repository.list(FileKind.LOCK);
     var own = locks.remove(id);
-    if (own == null) {
+    if (own == null && id != null) {
       throw new CommandFailed(
           "%s does not list a lock that was just written; use a store with consistent listings"
               .formatted(repository.name()));
     }
+    var now = own == null ? repository.now() : own.modifiedAt();
     boolean complete = true;
     for (var other : locks.entrySet()) {
       var holder = holder(other.getKey()).orElse(null);
       if (holder == null) {
         complete = false;
-      } else if (holder.isDead()
-          || (!holder.isRestic()
-              && other.getValue().modifiedAt().plus(STALE_AFTER).isBefore(own.modifiedAt()))) {
+      } else if (holder.isStale(other.getValue().modifiedAt().plus(STALE_AFTER).isBefore(now))) {
         repository.store().delete(other.getValue().key());
         complete = false;
       } else if (exclusive || holder.exclusive()) {
         throw new Busy(
-            "%s is locked by process %d on %s; try again when it has finished; if it has died, %s"
+            "%s is locked by process %d on %s; try again when it has finished; if it has died, its lock expires after %s"
                 .formatted(
                     repository.name(),
                     holder.pid(),
                     HumanFormat.sanitize(holder.host()),
-                    holder.isRestic()
-                        ? "run 'restic unlock'"
-                        : "its lock expires after " + HumanFormat.duration(STALE_AFTER)));
+                    HumanFormat.duration(STALE_AFTER)));
       }
     }
     return complete;

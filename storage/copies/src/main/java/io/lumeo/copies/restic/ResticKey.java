@@ -1,11 +1,13 @@
 package io.lumeo.copies.restic;
 
+import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.Optional;
 import javax.crypto.Cipher;
+import javax.crypto.Mac;
 import javax.crypto.spec.IvParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 import org.bouncycastle.crypto.macs.Poly1305;
@@ -63,6 +65,22 @@ final class ResticKey {
     var plaintext = new byte[length];
     crypt(sealed, sealed, BLOCK_BYTES, plaintext, 0, length);
     return Optional.of(plaintext);
+  }
+
+  /// An HMAC for the index cache, with a key that is derived from this one. A new format of the
+  /// cache needs a new label, which also changes the name of its file.
+  Mac cacheMac() {
+    try {
+      var mac = Mac.getInstance("HmacSHA256");
+      mac.init(new SecretKeySpec(encryption.getEncoded(), mac.getAlgorithm()));
+      mac.init(
+          new SecretKeySpec(
+              mac.doFinal("lumeo index cache 1".getBytes(StandardCharsets.UTF_8)),
+              mac.getAlgorithm()));
+      return mac;
+    } catch (GeneralSecurityException e) {
+      throw new AssertionError("HMAC-SHA256 is not available in this JDK", e);
+    }
   }
 
   /// @param nonce begins with the IV

@@ -11,10 +11,13 @@ import io.lumeo.copies.objects.ObjectStore.ObjectSummary;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Busy;
+import io.lumeo.storage.StorageSystemException.CommandFailed;
 import io.lumeo.storage.StorageSystemException.Damaged;
 import io.lumeo.storage.StorageSystemException.Denied;
 import io.lumeo.storage.StorageSystemException.NotFound;
+import io.lumeo.storage.StorageSystemException.OutOfSpace;
 import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.StorageSystemException.Unreachable;
 import io.lumeo.storage.StorageSystemException.Unsupported;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -57,6 +60,10 @@ public final class ResticRepository {
   /// @param snapshots oldest first
   /// @param unreadable an error message for each snapshot file that is damaged
   public record SnapshotListing(List<ResticSnapshot> snapshots, Map<ResticId, String> unreadable) {}
+
+  private interface ObjectRead {
+    Optional<byte[]> run() throws StorageSystemException;
+  }
 
   /// Converts a JSON document.
   interface JsonReader<T> {
@@ -197,7 +204,7 @@ public final class ResticRepository {
   ///
   /// @throws Busy if the repository is locked exclusively
   public void forget(Collection<ResticId> snapshots) throws StorageSystemException {
-    try (var lock = RepositoryLock.shared(this)) {
+    try (var lock = RepositoryLock.sharedEvenIfFull(this)) {
       for (var id : snapshots) {
         lock.renewIfDue();
         store.delete(FileKind.SNAPSHOT.key(id));
@@ -237,18 +244,85 @@ public final class ResticRepository {
   /// one valid file could stand in for another.
   <T> Optional<T> load(FileKind kind, ResticId id, JsonReader<T> reader)
       throws StorageSystemException {
-    var file = store.get(kind.key(id), kind.maxBytes);
-    if (file.isPresent() && !ResticId.of(file.get()).equals(id)) {
-      throw damaged(kind.key(id), "does not match its checksum");
-    }
+    var file = readVerified(kind, id);
     return file.isEmpty()
         ? Optional.empty()
         : Optional.of(decode(kind.key(id), file.get(), reader));
   }
 
-  /// Makes later backups upload the pack's blobs again.
-  void markDamaged(ResticId pack) throws StorageSystemException {
-    store.put(FileKind.DAMAGE_MARKER.key(pack), new byte[0]);
+  /// Reads a whole file; twice if necessary, because it may have been altered in transit.
+  Optional<byte[]> readVerified(FileKind kind, ResticId id) throws StorageSystemException {
+    for (int attempt = 0; attempt < 2; attempt++) {
+      var file = read(kind.key(id), () -> store.get(kind.key(id), kind.maxBytes));
+      if (file.isEmpty() || ResticId.of(file.get()).equals(id)) {
+        return file;
+      }
+    }
+    throw damaged(kind.key(id), "does not match its checksum");
+  }
+
+  /// Reads a range of a pack; empty if the pack is missing.
+  ///
+  /// @throws Damaged if the range is unreadable
+  Optional<byte[]> readPack(ResticId id, long offset, long lengthBytes)
+      throws StorageSystemException {
+    var name = FileKind.PACK.key(id);
+    var content = read(name, () -> store.getRange(name, offset, Math.toIntExact(lengthBytes)));
+    if (content.isEmpty()) {
+      requireAccessible();
+    }
+    return content;
+  }
+
+  /// Like [#readPack], but also empty if the range is unreadable.
+  Optional<byte[]> readPackIfPossible(ResticId id, long offset, long lengthBytes)
+      throws StorageSystemException {
+    try {
+      return readPack(id, offset, lengthBytes);
+    } catch (Damaged _) {
+      return Optional.empty();
+    }
+  }
+
+  /// Tells damage from an outage: an object is damaged if it keeps failing while another can be
+  /// read.
+  private Optional<byte[]> read(String name, ObjectRead request) throws StorageSystemException {
+    for (boolean isRepeat = false; ; isRepeat = true) {
+      try {
+        return request.run();
+      } catch (CommandFailed | Denied | Unreachable failure) {
+        requireAccessible();
+        if (isRepeat) {
+          throw new Damaged(
+              "%s/%s is unreadable: %s".formatted(name(), name, failure.getMessage()), failure);
+        }
+      }
+    }
+  }
+
+  void requireAccessible() throws StorageSystemException {
+    if (!exists(store)) {
+      throw new Unreachable(
+          "the repository %s has disappeared; check that its disk is mounted, then try again"
+              .formatted(name()));
+    }
+  }
+
+  /// Sets aside the space that a prune needs to rewrite its first pack.
+  ///
+  /// @param usedBytes the size of all packs
+  void reserveSpace(long usedBytes) throws StorageSystemException {
+    store.reserve(Math.min(usedBytes / 8, PackWriter.PACK_BYTES));
+  }
+
+  /// Keeps later backups from relying on a pack or an index file.
+  void markDamaged(ResticId file) throws StorageSystemException {
+    try {
+      store.put(FileKind.DAMAGE_MARKER.key(file), new byte[0]);
+    } catch (OutOfSpace _) {
+      store.reserve(0);
+      store.put(FileKind.DAMAGE_MARKER.key(file), new byte[0]);
+    }
   }
 
   /// Fails early if a structure would take more than its share of the heap, which a server's I/O
@@ -309,7 +383,7 @@ public final class ResticRepository {
           return key.get();
         }
         intact += ResticId.of(file).equals(entry.getKey()) ? 1 : 0;
-      } catch (InvalidJsonException | Damaged unusable) {
+      } catch (InvalidJsonException | CommandFailed unusable) {
         // Another key may fit. If none does, this one is reported below.
       }
     }

@@ -55,7 +55,7 @@ public final class SnapshotWriter implements AutoCloseable {
     this.lock = lock;
     this.progress = progress;
     snapshots = repository.snapshots().snapshots(); // before the index, which then covers them
-    index = new IndexLoader(repository, progress).load();
+    index = new BlobIndex(repository, BlobIndex.Mode.CHECKED, progress);
     encoders = new TaskPipeline(ENCODERS, progress);
     packs = new PackWriter(repository, progress, this::onUploaded);
   }
@@ -89,7 +89,8 @@ public final class SnapshotWriter implements AutoCloseable {
   /// Declares that the snapshot refers to an existing data blob.
   ///
   /// @return false if the blob is gone or its pack is damaged; it must then be saved again
-  public boolean reuse(ResticId blob) {
+  /// @throws StorageSystemException if the index must be read again, and that fails
+  public boolean reuse(ResticId blob) throws StorageSystemException {
     return reuse(BlobType.DATA, blob);
   }
 
@@ -167,6 +168,7 @@ public final class SnapshotWriter implements AutoCloseable {
     }
     packs.flush();
     lock.renew();
+    requireNoNewDamage();
     for (var snapshot : snapshots) {
       if (snapshot.tree().equals(tree)
           && hasTags(snapshot, tags)
@@ -192,6 +194,7 @@ public final class SnapshotWriter implements AutoCloseable {
                 "tags",
                 tags));
     lock.renew(); // confirms that no prune started before the snapshot was written
+    repository.reserveSpace(index.packs().stream().mapToLong(PackStatus::sizeBytes).sum());
     return new ResticSnapshot(id, time, tree, host, tags);
   }
 
@@ -236,8 +239,20 @@ public final class SnapshotWriter implements AutoCloseable {
   @Override
   public void close() throws StorageSystemException {
     try (lock;
+        index;
         packs) {
       encoders.close();
+    }
+  }
+
+  /// A verification can run at the same time as a backup.
+  private void requireNoNewDamage() throws StorageSystemException {
+    var markers = repository.list(FileKind.DAMAGE_MARKER);
+    for (var pack : usedPacks()) {
+      if (markers.containsKey(pack.id())) {
+        throw repository.damaged(
+            FileKind.PACK.key(pack.id()), "was found damaged during the backup; run it again");
+      }
     }
   }
 
@@ -280,19 +295,22 @@ public final class SnapshotWriter implements AutoCloseable {
   }
 
   /// Returns whether the caller must upload the blob.
-  private synchronized boolean claim(ResticId blob) {
+  private synchronized boolean claim(ResticId blob) throws StorageSystemException {
     return !reuse(blob) && pending.add(blob);
   }
 
-  private synchronized boolean reuse(BlobType type, ResticId blob) {
+  private synchronized boolean reuse(BlobType type, ResticId blob) throws StorageSystemException {
     var pack =
-        index.locate(type, blob).map(BlobLocation::pack).filter(found -> found.state().isIntact());
+        index.locate(type, blob).stream()
+            .findFirst()
+            .map(BlobLocation::pack)
+            .filter(found -> found.state().isIntact());
     pack.ifPresent(used::add);
     return pack.isPresent();
   }
 
-  private synchronized void onUploaded(Pack pack) {
-    index.add(pack, PackState.INDEXED);
+  private synchronized void onUploaded(Pack pack) throws StorageSystemException {
+    index.add(pack);
     used.add(new PackStatus(pack.id(), pack.sizeBytes(), PackState.INDEXED));
     pack.entries().forEach(entry -> pending.remove(entry.id()));
   }

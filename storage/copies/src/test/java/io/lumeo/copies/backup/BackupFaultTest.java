@@ -10,22 +10,35 @@ import io.lumeo.copies.objects.InMemoryObjectStore;
 import io.lumeo.copies.objects.ObjectStore.ObjectSummary;
 import io.lumeo.copies.restic.RepositoryChecker.DataSample;
 import io.lumeo.copies.restic.RepositoryPruner;
+import io.lumeo.copies.restic.ResticRepository;
+import io.lumeo.copies.restic.ResticSnapshot;
+import io.lumeo.copies.restic.SnapshotWriter;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Busy;
+import io.lumeo.storage.StorageSystemException.CommandFailed;
 import io.lumeo.storage.StorageSystemException.Damaged;
 import io.lumeo.storage.StorageSystemException.Denied;
+import io.lumeo.storage.StorageSystemException.Unreachable;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.naming.VolumeTags;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests backups against crashes, damage and concurrent processes.
 class BackupFaultTest {
+  @TempDir Path cache;
   private BackupFixture it;
   private Volume monday;
   private Volume tuesday;
@@ -38,6 +51,7 @@ class BackupFaultTest {
   @BeforeEach
   void create() throws StorageSystemException {
     it = new BackupFixture(3 * MIB);
+    it.store.cacheIn(cache);
     for (long at = 0; at < 3 * MIB; at += 512 * KIB) {
       it.write(at, 512 * KIB);
     }
@@ -216,11 +230,146 @@ class BackupFaultTest {
     it.assertRestores(monday);
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"missing", "truncated", "altered", "bad sector", "denied", "server error"})
+  void afterDamageToAnyFileVerifyNamesWhatRestoreRefusesAndTheNextBackupIsComplete(String damage)
+      throws Exception {
+    var ids =
+        Map.of(monday, it.backUp(monday).backup().id(), tuesday, it.backUp(tuesday).backup().id());
+    var wednesday = it.snapshot("wednesday");
+    var content = it.content(wednesday);
+    var start = it.store.copy();
+    for (var object : start.keys("")) {
+      it.use(start);
+      damage(object, damage);
+      if (object.equals("config") || object.startsWith("keys/")) {
+        assertThatThrownBy(() -> ResticRepository.open(it.store, BackupFixture.PASSWORD, it.store))
+            .isInstanceOf(StorageSystemException.class);
+        continue;
+      }
+      var affected = it.verify().affectedIds();
+      for (var backup : ids.entrySet()) {
+        boolean isForgotten = damage.equals("missing") && object.endsWith(backup.getValue());
+        if (!isForgotten && !affected.contains(backup.getValue())) {
+          assertThat(it.read(backup.getValue())).hasSize(3 << 20);
+        }
+      }
+
+      var next = it.backUp(wednesday).backup().id();
+      assertThat(it.verify().affectedIds()).as(object).doesNotContain(next);
+      assertThat(it.read(next)).isEqualTo(content);
+    }
+  }
+
+  @Test
+  void anOutageIsNotDamage() throws Exception {
+    it.store.once("get data/", _ -> failReads("", new Unreachable("the network is down")));
+
+    assertThatThrownBy(it::verify).isInstanceOf(Unreachable.class);
+    assertThat(it.store.keys("damaged/")).isEmpty();
+  }
+
+  @Test
+  void verifyReportsABackupWhoseBlobsAreIntactButThatRestoreRefuses() throws Exception {
+    ResticSnapshot rewritten;
+    try (var writer = SnapshotWriter.open(it.repository, QUIET)) {
+      var original = writer.snapshots().getFirst();
+      var files =
+          writer.reader().readTree(original.tree()).stream()
+              .filter(file -> !file.name().equals(ImageMetadata.FILE))
+              .toList();
+      rewritten =
+          writer.commit(
+              writer.saveTree(files, original.time()),
+              original.time(),
+              "here",
+              "/",
+              original.tags());
+    }
+
+    assertThat(it.verify().affectedIds()).containsExactly(rewritten.id().toString());
+  }
+
+  @Test
+  void aBackupFailsIfDataThatItReusesIsFoundDamagedMeanwhile() throws Exception {
+    var pack = largestPack();
+    it.store.once(
+        "put index/",
+        _ -> {
+          damage(pack, "altered");
+          it.verify();
+        });
+
+    assertThatThrownBy(() -> it.backUp(tuesday)).isInstanceOf(Damaged.class);
+    it.backUp(tuesday);
+    it.assertRestores(tuesday);
+  }
+
+  @Test
+  void aSalvageRestoresEverythingButTheRangesThatItLists() throws Exception {
+    damage(largestPack(), "altered");
+    var target = it.newHost("there");
+    assertThatThrownBy(() -> it.restore("home@monday", target)).hasMessageContaining("--salvage");
+    assertThat(target.contents().volumes()).as("a failed restore leaves nothing").isEmpty();
+
+    var result = it.downloader("home@monday", target).salvage("rest", BackupFixture.APPLIER);
+
+    assertThat(VolumeRange.totalBytes(result.lost())).isEqualTo(512 * KIB);
+    var expected = it.content(monday);
+    result
+        .lost()
+        .forEach(range -> Arrays.fill(expected, (int) range.offset(), (int) range.end(), (byte) 0));
+    var salvaged = target.contents().volume(result.snapshot().volume()).orElseThrow();
+    assertThat(BackupFixture.content(target, salvaged)).isEqualTo(expected);
+    assertThat(VolumeTags.copySourceIn(salvaged.tags())).isNotEqualTo(Optional.of(monday.uuid()));
+
+    it.backUp(monday);
+    assertThat(it.restore("home@monday", target).transferredBytes()).isEqualTo(512 * KIB);
+  }
+
+  @Test
+  void aSalvageDoesWithoutTheMetadataFile() throws Exception {
+    var pack = largestPack();
+    var backup = it.backUp(tuesday).backup();
+    damage(pack, "bad sector");
+    assertThatThrownBy(() -> it.image("home@tuesday")).isInstanceOf(Damaged.class);
+    var target = it.newHost("there");
+
+    var result =
+        new SnapshotDownloader(
+                BackupImage.openForSalvage(it.repository, backup, QUIET),
+                target,
+                target.contents(),
+                target.contents().pool("thin").orElseThrow(),
+                QUIET)
+            .salvage("rest", BackupFixture.APPLIER);
+
+    assertThat(result.lost()).containsExactly(new VolumeRange(0, 512 * KIB));
+  }
+
+  private String largestPack() throws StorageSystemException {
+    return Collections.max(
+            it.store.list("data/"), Comparator.comparingLong(ObjectSummary::sizeBytes))
+        .key();
+  }
+
+  private void failReads(String prefix, StorageSystemException error) {
+    it.store.always(call -> {
+      if (call.startsWith("get " + prefix)) {
+        throw error;
+      }
+    });
+  }
+
   private void damage(String object, String kind) throws StorageSystemException {
     var content = it.store.get(object, Integer.MAX_VALUE).orElseThrow();
     switch (kind) {
       case "missing" -> it.store.delete(object);
       case "truncated" -> it.store.put(object, Arrays.copyOf(content, content.length / 2));
+      case "bad sector" -> failReads(object, new CommandFailed("Input/output error"));
+      case "denied" -> failReads(object, new Denied("permission denied"));
+      case "server error" -> failReads(object, new Unreachable("500 InternalError"));
       default -> {
         content[content.length / 3] ^= 1;
         it.store.put(object, content);

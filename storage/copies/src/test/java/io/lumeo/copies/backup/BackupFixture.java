@@ -111,6 +111,10 @@ final class BackupFixture {
 
   /// All bytes of a small snapshot.
   byte[] content(Volume snapshot) throws StorageSystemException {
+    return content(host, snapshot);
+  }
+
+  static byte[] content(InMemoryStorageSystem host, Volume snapshot) throws StorageSystemException {
     var content = new byte[(int) snapshot.sizeBytes()];
     var all = List.of(new VolumeRange(0, content.length));
     SlotReader.read(

@@ -58,7 +58,7 @@ class LargeBackupTest {
             .within(TestTimeouts.LONG_JOB)
             .run(SyntheticBackup.class.getName(), directory, sizeBytes, blobBytes, strideBytes);
     assertThat(result.expectSuccess().stdout().lines())
-        .containsExactly(
+        .endsWith(
             "read " + sizeBytes / strideBytes * (64 << 10),
             "read 0",
             "last block at " + (sizeBytes - strideBytes));

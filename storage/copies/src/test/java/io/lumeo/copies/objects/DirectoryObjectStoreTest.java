@@ -83,7 +83,8 @@ class DirectoryObjectStoreTest {
   void writesTakeTheTimeThatTheLimitAllows() throws Exception {
     var nanos = new AtomicLong();
     var store =
-        new DirectoryObjectStore(directory, new RateLimiter(1 << 20, nanos::get, nanos::addAndGet));
+        new DirectoryObjectStore(
+            directory, new RateLimiter(1 << 20, nanos::get, nanos::addAndGet), CacheDirectory.NONE);
 
     store.put("first", new byte[2 << 20]);
     store.put("second", new byte[1 << 20]);
@@ -93,13 +94,28 @@ class DirectoryObjectStoreTest {
 
   @Test
   void aLowLimitIsNotSpreadOverSeveralUploads() throws InvalidArgument {
-    assertThat(new DirectoryObjectStore(directory, RateLimiter.of(2 << 20)).parallelUploads())
+    assertThat(
+            new DirectoryObjectStore(directory, RateLimiter.of(2 << 20), CacheDirectory.NONE)
+                .parallelUploads())
         .isOne();
-    assertThat(new DirectoryObjectStore(directory, RateLimiter.of(50 << 20)).parallelUploads())
+    assertThat(
+            new DirectoryObjectStore(directory, RateLimiter.of(50 << 20), CacheDirectory.NONE)
+                .parallelUploads())
         .isEqualTo(4);
   }
 
   private static ObjectStore open(String address) throws InvalidArgument {
     return ObjectStores.open(address, _ -> Optional.empty(), RateLimiter.unlimited());
+  }
+
+  @Test
+  void aReserveOnlyGrowsUntilItIsReleased() throws Exception {
+    var disk = new DirectoryObjectStore(directory, RateLimiter.unlimited(), CacheDirectory.NONE);
+
+    disk.reserve(1 << 20);
+    disk.reserve(1 << 19);
+    assertThat(directory.resolve("reserved-space")).hasSize(1 << 20);
+    disk.reserve(0);
+    assertThat(directory.resolve("reserved-space")).doesNotExist();
   }
 }

@@ -2,6 +2,7 @@ package io.lumeo.copies.objects;
 
 import io.lumeo.copies.objects.ObjectStore.ObjectSummary;
 import io.lumeo.storage.StorageSystemException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -17,6 +18,9 @@ public final class InMemoryObjectStore implements ObjectStore, InstantSource {
   private final Map<String, StoredObject> objects = new ConcurrentSkipListMap<>();
   private volatile Instant now = Instant.parse("2026-03-01T12:00:00Z");
   private volatile Hook hook = _ -> {};
+
+  private volatile CacheDirectory cache = CacheDirectory.NONE;
+  private volatile long capacityBytes = Long.MAX_VALUE;
 
   private record StoredObject(byte[] content, Instant at) {}
 
@@ -40,6 +44,24 @@ public final class InMemoryObjectStore implements ObjectStore, InstantSource {
         };
   }
 
+  public void cacheIn(Path directory) {
+    cache = new CacheDirectory(List.of(directory));
+  }
+
+  @Override
+  public CacheDirectory cacheDirectory() {
+    return cache;
+  }
+
+  /// Sets a quota, which is already exceeded if the amount is negative.
+  public void leaveFree(long bytes) {
+    capacityBytes = usedBytes() + bytes;
+  }
+
+  private long usedBytes() {
+    return objects.values().stream().mapToLong(object -> object.content().length).sum();
+  }
+
   public void advance(Duration time) {
     now = now.plus(time);
   }
@@ -53,6 +75,7 @@ public final class InMemoryObjectStore implements ObjectStore, InstantSource {
     var copy = new InMemoryObjectStore();
     copy.objects.putAll(objects);
     copy.now = now;
+    copy.cache = cache;
     return copy;
   }
 
@@ -69,6 +92,9 @@ public final class InMemoryObjectStore implements ObjectStore, InstantSource {
   @Override
   public void put(String key, byte[] content) throws StorageSystemException {
     hook.at("put " + key);
+    if (usedBytes() + content.length > capacityBytes) {
+      throw new StorageSystemException.OutOfSpace("the store is full", 0);
+    }
     objects.put(key, new StoredObject(content.clone(), now));
     hook.at("did put " + key);
   }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.objects.ObjectStore.ObjectSummary;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Unreachable;
@@ -28,10 +29,13 @@ import java.util.Scanner;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import software.amazon.awssdk.retries.api.BackoffStrategy;
 
 /// Tests the client against a scripted server.
@@ -56,6 +60,13 @@ class S3ObjectStoreTest {
               TOKEN));
   private final AwsEnvironmentConfig aws =
       new AwsEnvironmentConfig(name -> Optional.ofNullable(variables.get(name)));
+  private final AtomicLong nanos = new AtomicLong();
+  private final OutageWaiter outage =
+      new OutageWaiter(
+          OutageWaiter.DEFAULT_LIMIT,
+          nanos::get,
+          _ -> nanos.addAndGet(Duration.ofMinutes(3).toNanos()));
+  private final List<String> reports = new CopyOnWriteArrayList<>();
   private HttpServer server;
   private S3ObjectStore store;
   private volatile String authorization;
@@ -74,6 +85,7 @@ class S3ObjectStoreTest {
             aws,
             BackoffStrategy.retryImmediately(),
             TestTimeouts.HANG,
+            outage,
             RateLimiter.unlimited());
   }
 
@@ -154,6 +166,7 @@ endpoint_url = %s
             aws,
             BackoffStrategy.retryImmediately(),
             Duration.ofMillis(50),
+            new OutageWaiter(Duration.ZERO, nanos::get, nanos::addAndGet),
             RateLimiter.unlimited())) {
       assertThatThrownBy(() -> client.get("k", 1)).isInstanceOf(Unreachable.class);
     }
@@ -177,6 +190,7 @@ endpoint_url = %s
               aws,
               BackoffStrategy.retryImmediately(),
               TestTimeouts.HANG,
+              outage,
               RateLimiter.unlimited())) {
         assertThatThrownBy(() -> client.get("k", 1)).isInstanceOf(Unreachable.class);
       }
@@ -192,6 +206,7 @@ endpoint_url = %s
         .isInstanceOf(Unreachable.class)
         .hasMessageContaining("Connection refused")
         .hasMessageNotContaining("Exception");
+    assertThat(nanos).as("a wrong address fails without waiting").hasValue(0);
   }
 
   @Test
@@ -207,8 +222,101 @@ endpoint_url = %s
 
     assertThatThrownBy(() -> store.put("k", new byte[1]))
         .isInstanceOf(Unreachable.class)
-        .hasMessageContaining("7 times")
+        .hasMessageContaining("repeatedly")
         .hasMessageContaining("500 InternalError");
+  }
+
+  @Test
+  void anOutageOfMinutesIsReportedAndOutlasted() throws Exception {
+    store.reportRetriesTo(monitor(false));
+    answers.addAll(Collections.nCopies(12, error(503, "SlowDown")));
+    answers.add(new ScriptedResponse(200, "x"));
+
+    assertThat(store.get("k", 1)).isPresent();
+    assertThat(reports)
+        .hasSize(3)
+        .allMatch(line -> line.contains("503 SlowDown; retrying for up to"));
+  }
+
+  @Test
+  void aServerThatHasAnsweredIsAwaitedOnceForAllRequests() throws Exception {
+    answers.add(error(404, "NoSuchKey"));
+    assertThat(store.get("k", 1)).isEmpty();
+    server.stop(0);
+
+    assertThatThrownBy(() -> store.get("k", 1)).isInstanceOf(Unreachable.class);
+    assertThatThrownBy(() -> store.delete("lock")).isInstanceOf(Unreachable.class);
+    assertThat(nanos).hasValue(OutageWaiter.DEFAULT_LIMIT.toNanos());
+  }
+
+  @Test
+  void anExceededQuotaIsALackOfSpace() {
+    answers.add(error(403, "QuotaExceeded"));
+
+    assertThatThrownBy(() -> store.put("k", new byte[1]))
+        .isInstanceOf(StorageSystemException.OutOfSpace.class);
+  }
+
+  @Test
+  void theWaitCanBeCancelled() {
+    store.reportRetriesTo(monitor(true));
+
+    assertThatThrownBy(() -> store.get("k", 1))
+        .isInstanceOf(StorageSystemException.Cancelled.class);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"closed", "chunked", "consistent length", "no headers"})
+  void aResponseThatIsCutShortIsRequestedAgain(String how) throws Exception {
+    var requests = new AtomicLong();
+    server.createContext(
+        "/backups/",
+        exchange -> {
+          boolean isCut = requests.getAndIncrement() % 6 != 0;
+          if (isCut && how.equals("no headers")) {
+            throw new IOException("closes the connection");
+          }
+          int length = isCut ? 50_000 : 100_000;
+          exchange.getResponseHeaders().set("Content-Range", "bytes 0-99999/200000");
+          exchange.sendResponseHeaders(
+              206,
+              switch (how) {
+                case "closed" -> 100_000;
+                case "chunked" -> 0;
+                default -> length;
+              });
+          try (var body = exchange.getResponseBody()) {
+            body.write(new byte[length]);
+            body.flush();
+          }
+        });
+
+    assertThat(store.getRange("k", 0, 100_000).orElseThrow()).hasSize(100_000);
+    assertThat(store.getRange("k", 0, 100_000).orElseThrow()).hasSize(100_000);
+    assertThat(store.get("k", 200_000).orElseThrow()).hasSize(100_000);
+  }
+
+  @Test
+  void soIsAListing() throws Exception {
+    var page = page("a+b/c/1", "<IsTruncated>false</IsTruncated>");
+    answers.addAll(
+        List.of(TRUNCATED, new ScriptedResponse(200, page.body().substring(0, 40)), page));
+
+    assertThat(store.list("c/")).hasSize(1);
+  }
+
+  private ProgressMonitor monitor(boolean isCancelled) {
+    return new ProgressMonitor() {
+      @Override
+      public void report(String activity, long done, long total) {
+        reports.add(activity);
+      }
+
+      @Override
+      public boolean isCancelled() {
+        return isCancelled;
+      }
+    };
   }
 
   @Test
@@ -241,7 +349,8 @@ endpoint_url = %s
               .hasMessageContaining(advice)
               .hasMessageNotContaining(TOKEN);
         });
-    assertThat(asked).as("only a clock skew is retried").hasSize(9 + 7);
+    assertThat(asked).as("only a clock skew is retried").hasSize(9 + 4);
+    assertThat(nanos).hasValue(0);
   }
 
   @Test
@@ -296,6 +405,7 @@ endpoint_url = %s
             aws,
             BackoffStrategy.retryImmediately(),
             TestTimeouts.HANG,
+            outage,
             RateLimiter.unlimited())) {
       assertThatThrownBy(() -> client.get("k", 1))
           .hasMessageContaining("refused")
@@ -321,6 +431,7 @@ endpoint_url = %s
                   aws,
                   BackoffStrategy.retryImmediately(),
                   TestTimeouts.HANG,
+                  outage,
                   RateLimiter.unlimited()))
           .hasMessageContaining(name)
           .hasMessageNotContaining("hidden");

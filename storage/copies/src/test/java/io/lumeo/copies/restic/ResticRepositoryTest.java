@@ -117,17 +117,23 @@ class ResticRepositoryTest {
   }
 
   @Test
-  void onlyLumeosLocksExpireByAgeOrWithAProcessOfThisPidNamespace() throws Exception {
+  void locksExpireByAgeOrWithTheirProcess() throws Exception {
     var repository = create("secret");
     var lock =
         new HashMap<String, Object>(
             Map.of("exclusive", true, "hostname", LocalProcess.HOST, "pid", Integer.MAX_VALUE));
-    var restic = repository.save(FileKind.LOCK, lock);
-    store.advance(Duration.ofDays(1));
-    assertThatThrownBy(() -> repository.forget(List.of()))
-        .isInstanceOf(Busy.class)
-        .hasMessageContaining("restic unlock");
-    store.delete(FileKind.LOCK.key(restic));
+    repository.save(FileKind.LOCK, lock); // of a dead restic
+    repository.forget(List.of());
+
+    for (var maybeAlive :
+        List.of(Map.of("hostname", "elsewhere"), Map.of("pid", ProcessHandle.current().pid()))) {
+      var other = new HashMap<>(lock);
+      other.putAll(maybeAlive);
+      repository.save(FileKind.LOCK, other);
+      assertThatThrownBy(() -> repository.forget(List.of())).isInstanceOf(Busy.class);
+      store.advance(Duration.ofMinutes(31));
+      repository.forget(List.of());
+    }
 
     lock.put("lumeo_pid_scope", "a container");
     repository.save(FileKind.LOCK, lock);
