@@ -75,6 +75,7 @@ export const en = {
     'backup.drill': 'Rehearse a restore',
     'backup.forget': 'Delete backups',
     'backup.prune': 'Free space in a repository',
+    'backup.unlock': 'Unlock a repository',
     'backup.restore': 'Restore a backup',
     'backup.verify': 'Verify backups',
     'cluster.adopt': 'Adopt orphan extents',

@@ -73,6 +73,7 @@ export const zh: Messages = {
     'backup.drill': '恢复演练',
     'backup.forget': '删除备份',
     'backup.prune': '释放备份仓库的空间',
+    'backup.unlock': '解锁备份仓库',
     'backup.restore': '恢复备份',
     'backup.verify': '校验备份',
     'cluster.adopt': '用恢复时发现的数据创建卷',

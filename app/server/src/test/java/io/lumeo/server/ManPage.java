@@ -276,9 +276,14 @@ final class ManPage {
     item("/etc/lumeo/lumeo.yaml, /etc/lumeo/conf.d/*.yaml", "The configuration.");
     item("/var/lib/lumeo", "The state database, and backups of LVM's metadata.");
     item("/var/log/lumeo/audit.jsonl", "The audit log.");
+    item("~/.cache/lumeo, /var/cache/lumeo", "The cached indexes of backup repositories.");
     head("ENVIRONMENT");
     item("LUMEO_DIR", "The pool's directory.");
     item("LUMEO_CONFIG", "The configuration.");
+    item("LUMEO_CACHE_DIR", "The cache directory.");
+    item(
+        "LUMEO_S3_RETRY_FOR",
+        "How long to repeat a failed request to a backup bucket (default: 15m).");
     item("LUMEO_JAVA_OPTIONS", "Options for the JVM, separated by spaces.");
     item("LUMEO_STATE", "The directory for plans and locks.");
   }

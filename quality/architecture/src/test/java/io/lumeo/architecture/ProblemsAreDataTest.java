@@ -44,6 +44,7 @@ class ProblemsAreDataTest {
             "SmallTmpfs",
             "ExitCode",
             "DiskFullChangeRejector",
+            "DirectoryObjectStore",
             "NodeSupervisor",
             // The message of an outbox entry is an ID.
             "AlertEngine");

@@ -95,6 +95,8 @@ final class BackupCommands {
   /// The result of creating or trusting a repository.
   record RepositoryAddress(String repository) {}
 
+  record RemovedLocks(int removed) {}
+
   @Command(name = "init", description = "Create an empty repository.")
   void init(
       @Parameters(paramLabel = "REPOSITORY", description = REPOSITORY) String repository,
@@ -303,6 +305,36 @@ final class BackupCommands {
         "free %s and repack %s".formatted(freed, copied),
         "%s freed, %s repacked".formatted(freed, copied),
         result);
+  }
+
+  @Command(
+      name = "unlock",
+      description = "Remove the locks of processes that have died.",
+      footer = {
+        "",
+        "Other commands do this too. A lock from another machine counts as dead after 30 minutes."
+      })
+  int unlock(
+      @Parameters(paramLabel = "REPOSITORY", description = REPOSITORY) String repository,
+      @Option(
+              names = "--all",
+              description = "Also remove the locks of processes that may be alive.")
+          boolean all,
+      @Option(
+              names = {"-y", "--yes"},
+              description = "Do not ask for confirmation.")
+          boolean yes,
+      @Mixin PasswordOptions password,
+      @Mixin CliConfigurationOptions options)
+      throws StorageSystemException, IOException {
+    int removed =
+        new BackupService(session.context(options, yes))
+            .unlock(password.repository(repository, null), all);
+    var printer = session.printer(options);
+    printer.document(
+        new RemovedLocks(removed),
+        () -> printer.line("removed " + HumanFormat.count(removed, "lock")));
+    return ExitCode.OK.code();
   }
 
   private BackupAccessService access(

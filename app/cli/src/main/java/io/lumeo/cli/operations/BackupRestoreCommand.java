@@ -11,6 +11,7 @@ import io.lumeo.service.backup.MachineRecoveryService;
 import io.lumeo.service.backup.SnapshotCopyDestination;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.VolumeRange;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -20,6 +21,7 @@ import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeParseException;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -77,6 +79,11 @@ final class BackupRestoreCommand implements Callable<Integer> {
   private @Nullable Integer partition;
 
   @Option(
+      names = "--salvage",
+      description = "Restore what is intact of a damaged backup, and list the lost ranges.")
+  private boolean salvage;
+
+  @Option(
       names = "--all",
       description =
           "Restore every volume with its properties, and the configuration, policies and persistent mounts.")
@@ -129,6 +136,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
     reject(
         all && (file != null || volume != null || target != null),
         "--all takes only REPOSITORY and TARGET, and neither --file nor --to");
+    reject(salvage && file != null, "--salvage restores volumes, not files; omit --file");
     reject(adopt && volumesOnly, "--adopt and --volumes-only are mutually exclusive");
     reject(
         file != null && volume != null && target != null, "specify the file's new path only once");
@@ -148,8 +156,18 @@ final class BackupRestoreCommand implements Callable<Integer> {
     var report =
         new BackupService(context)
             .restore(
-                access.repository(repository), name, destination(context, name, target), volume);
+                access.repository(repository),
+                name,
+                destination(context, name, target),
+                volume,
+                salvage);
+    if (salvage && !options.output().isHumanReadable()) {
+      var rows = report.results().stream().map(OperationResultRow::of).toList();
+      session.printer(options).document(new SalvageDocument(rows, report.lost()), () -> {});
+      return OperationResultRow.exitCode(rows);
+    }
     int code = session.print(options, report.results());
+    printLost(report, name, report.lost());
     if (report.snapshot() != null) {
       var restore = "lumeo snapshot restore " + report.snapshot().quoted();
       printSteps(
@@ -185,7 +203,8 @@ final class BackupRestoreCommand implements Callable<Integer> {
             .recover(
                 access.repository(repository),
                 destination(context, "--all", where),
-                new MachineRecoveryService.RecoveryOptions(cutoff(), from, adopt, volumesOnly));
+                new MachineRecoveryService.RecoveryOptions(
+                    cutoff(), from, adopt, volumesOnly, salvage));
     if (!options.output().isHumanReadable()) {
       var rows = report.results().stream().map(OperationResultRow::of).toList();
       session
@@ -197,15 +216,20 @@ final class BackupRestoreCommand implements Callable<Integer> {
                   report.mounts(),
                   report.missingSecrets(),
                   report.withoutBackup(),
+                  report.lost(),
                   report.nextSteps()),
               () -> {});
       return OperationResultRow.exitCode(rows);
     }
     int code = session.print(options, report.results());
+    report.lost().forEach((name, ranges) -> printLost(report, name, ranges));
     printSteps(report, "Backups contain no secrets. Supply these:", report.missingSecrets());
     printSteps(report, "Next:", report.nextSteps());
     return code;
   }
+
+  /// The structured output of `--salvage`.
+  record SalvageDocument(List<OperationResultRow> items, List<VolumeRange> lost) {}
 
   /// The structured output of `--all`.
   record RecoveryDocument(
@@ -214,6 +238,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
       List<String> mounts,
       List<String> missingSecrets,
       List<String> withoutBackup,
+      Map<String, List<VolumeRange>> lost,
       List<String> nextSteps) {}
 
   /// The end of the day, or of the second.
@@ -243,6 +268,18 @@ final class BackupRestoreCommand implements Callable<Integer> {
         ? SnapshotCopyDestination.DEFAULT
         : SnapshotCopyDestination.parse(
             where, RemedyAction.RESTORE_BACKUP.of(repository, name), context.locator());
+  }
+
+  private void printLost(Record report, String name, List<VolumeRange> lost) {
+    printSteps(
+        report,
+        "These bytes of %s are lost and read as zeroes; check its file system:".formatted(name),
+        lost.stream()
+            .map(range ->
+                "%d-%d (%s)"
+                    .formatted(
+                        range.offset(), range.end() - 1, HumanFormat.bytes(range.lengthBytes())))
+            .toList());
   }
 
   private void printSteps(Record report, String title, List<String> steps) {

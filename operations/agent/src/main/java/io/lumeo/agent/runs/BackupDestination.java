@@ -87,6 +87,7 @@ final class BackupDestination implements AutoCloseable {
               context.state().secrets(),
               catalog(context),
               context.state().time());
+      session.store().reportRetriesTo(progress());
     }
     session.requireExpected();
     return session;
@@ -154,6 +155,13 @@ final class BackupDestination implements AutoCloseable {
       public void report(String activity, long done, long total) {
         ThreadLivenessTracker.progress();
         listener.report(activity, done, total);
+      }
+
+      @Override
+      public void waiting(String reason) {
+        ThreadLivenessTracker.progress();
+        System.getLogger(BackupDestination.class.getName()).log(System.Logger.Level.INFO, reason);
+        listener.waiting(reason);
       }
 
       @Override

@@ -18,6 +18,7 @@ import io.lumeo.service.ServiceContext;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
 import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -51,11 +52,13 @@ public record BackupService(ServiceContext context) {
   ///
   /// @param snapshot the restored snapshot, if no volume was created from it; null in a dry run
   /// @param volume the name of the new volume; null if none was created
+  /// @param lost the ranges that a salvage could not restore, which read as zeroes
   public record RestoreReport(
       List<OperationResult> results,
       @Nullable StorageAddress snapshot,
       @Nullable String volume,
-      long downloadedBytes) {}
+      long downloadedBytes,
+      List<VolumeRange> lost) {}
 
   /// Lists the configured repositories, without contacting them.
   ///
@@ -184,16 +187,18 @@ public record BackupService(ServiceContext context) {
   ///
   /// @param volume the new volume's name; null for its original name if that is free, and otherwise
   ///   for no volume
+  /// @param salvage whether to leave out damaged data instead of failing
   /// @throws StorageSystemException if the backup is missing or damaged, or does not fit
   /// @throws IOException if the target is invalid or the audit log cannot be written
   public RestoreReport restore(
       RepositoryOptions options,
       String name,
       SnapshotCopyDestination target,
-      @Nullable String volume)
+      @Nullable String volume,
+      boolean salvage)
       throws StorageSystemException, IOException {
     try (var session = options.open(context, "")) {
-      return new VolumeRestore(context, session.repository(), target)
+      return new VolumeRestore(context, session.repository(), target, salvage)
           .run(select(context, session, session.list(), name), volume);
     }
   }
@@ -242,6 +247,29 @@ public record BackupService(ServiceContext context) {
               session,
               "free unused data",
               () -> RepositoryPruner.prune(repository, progress));
+    }
+  }
+
+  /// Removes the locks of dead processes, as every command that locks does, and returns their
+  /// number.
+  ///
+  /// @param all whether to remove the other locks too, after confirmation
+  /// @throws StorageSystemException.Busy if a lock remains
+  /// @throws IOException if the caller declines or the audit log cannot be written
+  public int unlock(RepositoryOptions options, boolean all)
+      throws StorageSystemException, IOException {
+    try (var session = options.open(context, "")) {
+      var repository = session.repository();
+      if (all) {
+        context.confirm(
+            "all locks of %s will be removed, which can damage backups if a backup or prune is still running"
+                .formatted(repository.name()));
+      }
+      return audited(
+          "backup.unlock",
+          session,
+          all ? "remove all locks" : "remove stale locks",
+          () -> repository.removeLocks(all));
     }
   }
 

@@ -25,6 +25,7 @@ import io.lumeo.service.mount.PersistentMounts;
 import io.lumeo.storage.IoExceptionMapper;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -40,6 +41,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
@@ -57,6 +59,7 @@ final class MachineRecovery {
   private final RecoverySelection selection;
   private final List<OperationResult> results = new ArrayList<>();
   private final SequencedSet<String> nextSteps = new LinkedHashSet<>();
+  private final Map<String, List<VolumeRange>> lost = new TreeMap<>();
 
   /// The volumes that this run or an earlier one has restored, with their backups.
   private final Map<Volume, VolumeBackup> restored = new LinkedHashMap<>();
@@ -71,7 +74,7 @@ final class MachineRecovery {
     this.session = session;
     this.target = target;
     this.options = options;
-    restore = new VolumeRestore(context, session.repository(), target);
+    restore = new VolumeRestore(context, session.repository(), target, options.salvage());
     listing = session.list();
     selection = RecoverySelection.of(listing, restore, options.cutoff(), options.from());
   }
@@ -135,6 +138,7 @@ final class MachineRecovery {
         mounts,
         preview.map(ConfigurationRecovery::missingSecrets).orElse(List.of()),
         selection.withoutBackup(),
+        lost,
         List.copyOf(nextSteps));
   }
 
@@ -217,7 +221,11 @@ final class MachineRecovery {
                 name, selection.volumes().headMap(name).size() + 1, selection.volumes().size()));
     try (var workspace = context.workspace(context.findConfiguration(target.system()))) {
       var run = new SnapshotCopyRun(workspace.changes(), workspace.recorder(), context.author());
-      var snapshot = restore.download(run, backup, there);
+      var downloaded = restore.download(run, backup, there);
+      var snapshot = downloaded.snapshot();
+      if (!downloaded.lost().isEmpty()) {
+        lost.put(name, downloaded.lost());
+      }
       // Only the volume's own backup has its options.
       var own =
           there.pool().traits().volumeOptions().isEmpty()
@@ -234,14 +242,16 @@ final class MachineRecovery {
       if (!snapshot.unchanged()) {
         deleteSnapshot(run, there, snapshot);
       }
-      return OperationResult.done(
+      return VolumeRestore.resultOf(
           target.system(),
           name,
-          "restored from %s: %s downloaded, all checksums match%s"
+          "restored from %s: %s downloaded, %s%s"
               .formatted(
                   describe(backup),
                   HumanFormat.bytes(snapshot.transferredBytes()),
-                  SnapshotCopyRun.suffix(snapshot.warnings())));
+                  VolumeRestore.describeIntegrity(downloaded.lost()),
+                  SnapshotCopyRun.suffix(snapshot.warnings())),
+          downloaded.lost());
     }
   }
 

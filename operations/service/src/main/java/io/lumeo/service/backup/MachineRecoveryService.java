@@ -3,9 +3,11 @@ package io.lumeo.service.backup;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.VolumeRange;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// Recovers a storage system from a repository alone: its volumes with their properties, its
@@ -23,14 +25,16 @@ public record MachineRecoveryService(LocalServiceContext context) {
   /// @param adopt whether retention may delete the original's backups
   /// @param volumesOnly whether to install no configuration or mounts, and to start new backup
   ///   histories
+  /// @param salvage whether to leave out damaged data instead of failing its volume
   public record RecoveryOptions(
-      Instant cutoff, @Nullable String from, boolean adopt, boolean volumesOnly) {}
+      Instant cutoff, @Nullable String from, boolean adopt, boolean volumesOnly, boolean salvage) {}
 
   /// The results of a recovery. One failure does not stop the other steps.
   ///
   /// @param programs the hooks and other commands of the configuration
   /// @param missingSecrets the files and variables that the user must supply
   /// @param withoutBackup the volumes that the system had, but the repository does not
+  /// @param lost the ranges that a salvage could not restore, by volume
   /// @param nextSteps commands
   public record RecoveryReport(
       List<OperationResult> results,
@@ -38,6 +42,7 @@ public record MachineRecoveryService(LocalServiceContext context) {
       List<String> mounts,
       List<String> missingSecrets,
       List<String> withoutBackup,
+      Map<String, List<VolumeRange>> lost,
       List<String> nextSteps) {}
 
   /// Recovers a system, after confirmation of its programs and mounts.

@@ -10,6 +10,7 @@ import io.lumeo.configuration.settings.RepositorySettings;
 import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.copies.objects.ObjectStores;
 import io.lumeo.copies.restic.RepositoryPassword;
+import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
@@ -72,12 +73,15 @@ public record RepositoryOptions(
     if (uploadLimit != null) {
       settings = JsonRecordMapper.with(settings, "uploadLimit", Optional.of(uploadLimit));
     }
-    return new RepositorySession(
-        settings,
-        includeDeleted,
-        context.secrets(),
-        new BackupCatalog(context.stateDirectory(system), context::warn),
-        context.time());
+    var session =
+        new RepositorySession(
+            settings,
+            includeDeleted,
+            context.secrets(),
+            new BackupCatalog(context.stateDirectory(system), context::warn),
+            context.time());
+    session.store().reportRetriesTo(context.progress(ProgressActivity.STEPS));
+    return session;
   }
 
   static RepositorySettings withPassword(RepositorySettings settings, String password) {

@@ -1,5 +1,6 @@
 package io.lumeo.service.backup;
 
+import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.common.ProgressMonitor;
@@ -9,6 +10,7 @@ import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.copies.backup.BackupImage;
 import io.lumeo.copies.backup.RecoveryManifest;
 import io.lumeo.copies.backup.SnapshotDownloader;
+import io.lumeo.copies.backup.SnapshotDownloader.RestoredSnapshot;
 import io.lumeo.copies.backup.VolumeBackup;
 import io.lumeo.copies.restic.BlobReader;
 import io.lumeo.copies.restic.ResticRepository;
@@ -18,6 +20,7 @@ import io.lumeo.service.ServiceContext;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.NotFound;
 import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
@@ -34,8 +37,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Restores backups from one repository into one pool.
+///
+/// @param salvage whether to leave out damaged data instead of failing
 record VolumeRestore(
-    ServiceContext context, ResticRepository repository, SnapshotCopyDestination destination) {
+    ServiceContext context,
+    ResticRepository repository,
+    SnapshotCopyDestination destination,
+    boolean salvage) {
   /// See [BackupService#restore].
   BackupService.RestoreReport run(VolumeBackup backup, @Nullable String volume)
       throws StorageSystemException, IOException {
@@ -47,7 +55,8 @@ record VolumeRestore(
                   destination.system(), backup.name(), "create a pool and " + download)),
           null,
           null,
-          0);
+          0,
+          List.of());
     }
     var results = new ArrayList<OperationResult>();
     if (destination.needsPool()) {
@@ -58,13 +67,14 @@ record VolumeRestore(
     var volumeName = volumeName(there, backup, volume);
     if (context.dryRun()) {
       return new BackupService.RestoreReport(
-          List.of(OperationResult.dryRun(host, backup.name(), download)), null, null, 0);
+          List.of(OperationResult.dryRun(host, backup.name(), download)), null, null, 0, List.of());
     }
     try (var workspace = context.workspace(context.open(destination.system()).configuration())) {
       var run = new SnapshotCopyRun(workspace.changes(), workspace.recorder(), context.author());
       context.requester().setAudited(true);
-      var restored = download(run, backup, there);
-      results.add(OperationResult.done(host, backup.name(), describe(restored)));
+      var downloaded = download(run, backup, there);
+      var restored = downloaded.snapshot();
+      results.add(resultOf(host, backup.name(), describe(downloaded), downloaded.lost()));
       if (volumeName.isEmpty()) {
         var names = new VolumeNameResolver(there.host().system().basicInventory());
         var path = names.address(names.inventory().volume(restored.volume()).orElseThrow()).path();
@@ -72,7 +82,8 @@ record VolumeRestore(
             results,
             new StorageAddress(destination.system(), path),
             null,
-            restored.transferredBytes());
+            restored.transferredBytes(),
+            downloaded.lost());
       }
       // Under another name it is not a replacement, and must not be selected by the original's tags
       // or opened by its users.
@@ -83,7 +94,7 @@ record VolumeRestore(
       createVolume(run, there, backup, restored, volumeName.get(), properties);
       results.add(OperationResult.done(host, volumeName.get(), "created from " + backup.name()));
       return new BackupService.RestoreReport(
-          results, null, volumeName.get(), restored.transferredBytes());
+          results, null, volumeName.get(), restored.transferredBytes(), downloaded.lost());
     } finally {
       context.refresh(host);
     }
@@ -178,7 +189,7 @@ record VolumeRestore(
     }
   }
 
-  SnapshotCopyResult download(SnapshotCopyRun run, VolumeBackup backup, SnapshotCopyTarget there)
+  RestoredSnapshot download(SnapshotCopyRun run, VolumeBackup backup, SnapshotCopyTarget there)
       throws StorageSystemException, IOException {
     var title = "%s (%s) from %s".formatted(backup.name(), backup.shortId(), repository.name());
     try (var progress = context.progress(ProgressActivity.TRANSFER)) {
@@ -187,28 +198,57 @@ record VolumeRestore(
           there.host(),
           backup.snapshotUuid(),
           title,
-          () ->
-              new SnapshotDownloader(
-                      BackupImage.open(repository, backup, progress),
-                      there.host().system(),
-                      there.inventory(),
-                      there.pool(),
-                      progress)
-                  .download(
-                      there.copyName(backup.volumeUuid(), backup.volume(), backup.snapshot()),
-                      run.applier()),
+          () -> {
+            var image =
+                salvage
+                    ? BackupImage.openForSalvage(repository, backup, progress)
+                    : BackupImage.open(repository, backup, progress);
+            var downloader =
+                new SnapshotDownloader(
+                    image, there.host().system(), there.inventory(), there.pool(), progress);
+            var name =
+                there.copyName(
+                    backup.volumeUuid(),
+                    backup.volume(),
+                    backup.snapshot() + (salvage ? "-salvaged" : ""));
+            return salvage
+                ? downloader.salvage(name, run.applier())
+                : new RestoredSnapshot(downloader.download(name, run.applier()), List.of());
+          },
           done -> title + " " + describe(done));
     }
   }
 
-  private static String describe(SnapshotCopyResult restored) {
+  /// A restore with lost ranges counts as damage.
+  static OperationResult resultOf(
+      String system, String object, String message, List<VolumeRange> lost) {
+    return lost.isEmpty()
+        ? OperationResult.done(system, object, message)
+        : OperationResult.of(
+            system,
+            object,
+            new JobActionResult.Failed(new StorageSystemException.Damaged(message)));
+  }
+
+  static String describeIntegrity(List<VolumeRange> lost) {
+    return lost.isEmpty()
+        ? "all checksums match"
+        : "%s lost in %s"
+            .formatted(
+                HumanFormat.bytes(VolumeRange.totalBytes(lost)),
+                HumanFormat.count(lost.size(), "range"));
+  }
+
+  private static String describe(RestoredSnapshot downloaded) {
+    var restored = downloaded.snapshot();
     return restored.unchanged()
         ? "the pool still has it as snapshot %s; nothing was downloaded".formatted(restored.name())
-        : "restored as snapshot %s: %s downloaded%s, all checksums match%s"
+        : "restored as snapshot %s: %s downloaded%s, %s%s"
             .formatted(
                 restored.name(),
                 HumanFormat.bytes(restored.transferredBytes()),
                 restored.base().map(", the rest from snapshot %s"::formatted).orElse(""),
+                describeIntegrity(downloaded.lost()),
                 SnapshotCopyRun.suffix(restored.warnings()));
   }
 }

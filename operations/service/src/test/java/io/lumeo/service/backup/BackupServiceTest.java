@@ -44,7 +44,7 @@ class BackupServiceTest extends ServiceFixture {
     var before = names("b").inventory().volumes();
     isDryRun = true;
 
-    assertThat(backups.restore(options, "db@latest", on("b"), null).results())
+    assertThat(backups.restore(options, "db@latest", on("b"), null, false).results())
         .map(OperationResult::status)
         .containsExactly(OperationResult.Status.DRY_RUN);
 
@@ -56,10 +56,10 @@ class BackupServiceTest extends ServiceFixture {
     backups.create(options, at("db"), null);
     assertThat(VolumeTags.lastBackupIn(names("a").volume("db").tags())).isPresent();
 
-    assertThat(backups.restore(options, "db@latest", on("b"), null).snapshot()).isNull();
+    assertThat(backups.restore(options, "db@latest", on("b"), null, false).snapshot()).isNull();
     assertThat(names("b").volume("db").sizeBytes()).isEqualTo(64 * MIB);
-    assertThat(backups.restore(options, "db@latest", on("a"), null).snapshot()).isNotNull();
-    assertThatThrownBy(() -> backups.restore(options, "db@latest", on("a"), "db"))
+    assertThat(backups.restore(options, "db@latest", on("a"), null, false).snapshot()).isNotNull();
+    assertThatThrownBy(() -> backups.restore(options, "db@latest", on("a"), "db", false))
         .isInstanceOf(Refused.class);
   }
 
@@ -67,8 +67,8 @@ class BackupServiceTest extends ServiceFixture {
   void aBackupNameIsNotTakenForARepository() {
     var swapped = new RepositoryOptions("db@monday", null, "echo secret", null, false);
 
-    assertThatThrownBy(
-            () -> backups.restore(swapped, "./backups", SnapshotCopyDestination.DEFAULT, null))
+    assertThatThrownBy(() ->
+            backups.restore(swapped, "./backups", SnapshotCopyDestination.DEFAULT, null, false))
         .hasMessageContaining("order of the arguments");
   }
 

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
@@ -95,6 +96,8 @@ class ResticRepositoryIT {
       assertThat(rig.lumeo("backup create v REPO").expectExit(ExitCode.BUSY.code()).stderr())
           .contains("is locked by process");
     }
+    rig.ok("backup create v REPO");
+    assertThat(rig.ok("backup unlock REPO")).contains("removed 0 locks");
   }
 
   @Test
@@ -150,6 +153,14 @@ class ResticRepositoryIT {
                 .stderr())
         .contains(pack.toString());
     assertThat(rig.ok("volume list --dir " + directory.resolve("new"))).doesNotContain("clone");
+    assertThat(
+            rig.lumeo("backup restore REPO v@monday --salvage -o json " + directory.resolve("rest"))
+                .expectExit(ExitCode.DAMAGED.code())
+                .stdout())
+        .containsIgnoringWhitespaces("\"lost\":[{\"offset\":0,\"lengthBytes\":524288}]");
+    var rest = BackupRig.content(rig.pool, "monday");
+    Arrays.fill(rest, 0, 512 << 10, (byte) 0);
+    assertThat(BackupRig.content(directory.resolve("rest"), "v")).isEqualTo(rest);
 
     rig.ok("backup create v@monday REPO");
     rig.ok("backup prune REPO");

@@ -62,10 +62,10 @@ public final class SnapshotDownloader {
 
   private boolean isSalvaging;
 
-  /// The result of [#salvage].
+  /// A restored snapshot, and what it lacks.
   ///
   /// @param lost the ranges that could not be restored, which read as zeroes
-  public record SalvagedSnapshot(SnapshotCopyResult snapshot, List<VolumeRange> lost) {}
+  public record RestoredSnapshot(SnapshotCopyResult snapshot, List<VolumeRange> lost) {}
 
   /// @param inventory the target's inventory
   /// @param pool the target pool
@@ -158,11 +158,11 @@ public final class SnapshotDownloader {
   /// Like [#download], but leaves out the data that is damaged in the repository.
   ///
   /// @throws StorageSystemException if the repository as a whole or the target fails
-  public SalvagedSnapshot salvage(String name, SnapshotCopier.ChangeApplier applier)
+  public RestoredSnapshot salvage(String name, SnapshotCopier.ChangeApplier applier)
       throws StorageSystemException {
     isSalvaging = true;
     try {
-      return new SalvagedSnapshot(download(name, applier), layout.rangesOf(lostSlots));
+      return new RestoredSnapshot(download(name, applier), layout.rangesOf(lostSlots));
     } finally {
       isSalvaging = false;
     }

@@ -75,7 +75,7 @@ final class ResticKey {
       mac.init(new SecretKeySpec(encryption.getEncoded(), mac.getAlgorithm()));
       mac.init(
           new SecretKeySpec(
-              mac.doFinal("lumeo index cache 1".getBytes(StandardCharsets.UTF_8)),
+              mac.doFinal("lumeo-index-cache-1".getBytes(StandardCharsets.UTF_8)),
               mac.getAlgorithm()));
       return mac;
     } catch (GeneralSecurityException e) {

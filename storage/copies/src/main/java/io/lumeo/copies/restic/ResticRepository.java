@@ -212,6 +212,21 @@ public final class ResticRepository {
     }
   }
 
+  /// Removes the stale locks, or all, and returns their number.
+  ///
+  /// @throws Busy if a lock remains
+  public int removeLocks(boolean all) throws StorageSystemException {
+    var locks = list(FileKind.LOCK).values();
+    if (all) {
+      for (var lock : locks) {
+        store.delete(lock.key());
+      }
+    } else {
+      RepositoryLock.exclusiveEvenIfFull(this).close();
+    }
+    return locks.size();
+  }
+
   ObjectStore store() {
     return store;
   }

@@ -145,6 +145,11 @@ class ResticRepositoryTest {
     repository.forget(List.of());
 
     assertThat(store.keys("locks/")).isEmpty();
+
+    repository.save(FileKind.LOCK, Map.of("hostname", "elsewhere"));
+    assertThatThrownBy(() -> repository.removeLocks(false)).isInstanceOf(Busy.class);
+    assertThat(repository.removeLocks(true)).isOne();
+    assertThat(repository.removeLocks(false)).isZero();
   }
 
   @Test
