@@ -395,8 +395,10 @@ public final class TrustedDirectory implements Closeable {
     return call(name, file -> (FileChannel) directory.newByteChannel(file, options));
   }
 
-  /// Does nothing unless the caller is root.
-  private void chownToOwner(String name) throws IOException {
+  /// Gives an entry to the owner of this directory. Does nothing unless the caller is root.
+  ///
+  /// @throws IOException if the entry is missing or untrusted
+  public void chownToOwner(String name) throws IOException {
     if (callerIsRoot() && foreignOwner().isPresent()) {
       checkEntry(name);
       run(

@@ -15,6 +15,10 @@ import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.SecretReader;
+import io.lumeo.copies.objects.ObjectStores;
+import io.lumeo.copies.objects.RateLimiter;
+import io.lumeo.copies.restic.ResticRepository;
+import io.lumeo.copies.restic.ScryptCost;
 import io.lumeo.policies.AutoExtendTargetKind;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
@@ -28,6 +32,7 @@ import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.InMemoryStorageSystem;
 import io.lumeo.testing.InMemoryStorageSystem.InjectedFault;
 import io.lumeo.testing.ScriptedCommandRunner;
+import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.rig.PostgresServer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -41,6 +46,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -59,6 +65,7 @@ class AgentTest {
   private String home;
   private Agent agent;
   private Thread running;
+  private volatile CompletableFuture<String> secretGate = CompletableFuture.completedFuture("");
 
   /// A monitoring listener that records its calls.
   private static final class RecordingMonitoring implements MonitoringListener {
@@ -201,10 +208,13 @@ class AgentTest {
                 (StorageSystem) system(settings.name()),
                 ScriptedCommandRunner.answering(_ -> ScriptedCommandRunner.success(""))),
         _ -> watching,
-        new SecretReader(AgentTest::secret));
+        new SecretReader(this::secret));
   }
 
-  private static Optional<String> secret(String name) {
+  private Optional<String> secret(String name) {
+    if (name.equals("HANGS")) {
+      secretGate.join();
+    }
     return Optional.of(name.equals("STATE") ? PostgresServer.PASSWORD : "secret of " + name);
   }
 
@@ -241,6 +251,42 @@ class AgentTest {
         .stream()
         .filter(one -> one.entry().verb().equals(verb))
         .toList();
+  }
+
+  @Test
+  void aRepositoryThatHangsDelaysNoOther() throws Exception {
+    var good = directory.resolve("good").toString();
+    var repository =
+        ResticRepository.create(
+            ObjectStores.open(good, _ -> Optional.empty(), RateLimiter.unlimited()),
+            "secret of GOOD",
+            time,
+            new ScryptCost(2, 2, 1));
+    Files.writeString(
+        Files.createDirectory(directory.resolve("conf.d")).resolve("more.yaml"),
+        """
+        policies:
+          - id: p
+            volumes: [{name: home}]
+            schedule: "@hourly"
+            backups:
+              - {name: hanging, repository: /nonexistent, password: "env:HANGS"}
+              - {name: good, repository: %s, password: "env:GOOD"}
+        """
+            .formatted(good));
+    start();
+    secretGate = new CompletableFuture<>();
+    try {
+      await()
+          .atMost(TestTimeouts.LONG_JOB)
+          .until(() -> {
+            time.pass(Duration.ofMinutes(5));
+            return secretGate.getNumberOfDependents() > 0
+                && !repository.snapshots().snapshots().isEmpty();
+          });
+    } finally {
+      secretGate.complete("");
+    }
   }
 
   @Test

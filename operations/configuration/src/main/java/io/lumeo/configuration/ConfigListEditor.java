@@ -32,10 +32,10 @@ public record ConfigListEditor(List<ConfigSourceFile> sources, String list, Stri
     return with(new ConfigSourceFile(ownFile(), header() + "\n  - " + lines + "\n"));
   }
 
-  /// The value of an item's key, with scalars as strings.
+  /// The value of an item's key.
   Optional<Object> get(String name, String key) throws StorageSystemException.NotFound {
     var location = locate(name);
-    return location.file().get(List.of(list, location.index(), key));
+    return location.file().copy(List.of(list, location.index(), key));
   }
 
   /// Sets keys of an item. A key such as `retention.daily` is nested.

@@ -9,6 +9,7 @@ import io.lumeo.configuration.syntax.YamlEditor;
 import io.lumeo.storage.StorageSystemException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,13 +33,14 @@ public final class ConfigurationImporter {
   private final Map<String, Object> tree;
   private final String system;
   private final boolean hadOneHost;
+  private final Set<String> movedRepositories = new HashSet<>();
 
   /// The result of an import.
   ///
   /// @param sources the new files, which the caller validates
   /// @param added such as `policies: photos`
   /// @param kept the settings that the new machine has with other values
-  /// @param programs the commands that the added settings run, and the hosts that they manage
+  /// @param programs the added settings that run commands, send data or grant access
   /// @param secrets the files and `env:` variables that the imported settings name, each with its
   ///   setting
   public record ImportResult(
@@ -122,21 +124,21 @@ public final class ConfigurationImporter {
   /// @param access its new keys, such as `passwordFile`
   /// @return whether the configuration has the repository
   public boolean moveRepository(String from, String to, Map<String, Object> access) {
-    var moved = new ArrayList<String>();
+
     visit(
         "",
         tree,
         (parent, keys) -> {
-          var key = parent.equals("repositories") ? "address" : "repository";
+          var key = addressKey(parent);
           if (keys.get(key) instanceof String address
               && Path.of(address).normalize().equals(Path.of(from).normalize())) {
             access.keySet().forEach(name -> keys.remove(name.replaceFirst("File$", "")));
             keys.put(key, to);
             keys.putAll(access);
-            moved.add(address);
+            movedRepositories.add(to);
           }
         });
-    return !moved.isEmpty();
+    return movedRepositories.contains(to);
   }
 
   /// Adds the settings to the new machine's files.
@@ -183,19 +185,30 @@ public final class ConfigurationImporter {
 
   private void findPrograms(
       String section, String title, Map<String, Object> item, List<String> programs) {
-    if (section.equals("hosts") && !hadOneHost) {
-      programs.add("%s manages %s".formatted(title, YamlWriter.flow(item)));
+    if (section.equals("server") || (section.equals("hosts") && !hadOneHost)) {
+      programs.add("%s %s".formatted(title, YamlWriter.flow(item)));
+    }
+    if (section.equals("channels") && !item.containsKey("command")) {
+      programs.add("%s sends alerts by %s".formatted(title, item.get("kind")));
     }
     visit(
         section,
         item,
         (parent, keys) -> {
+          if (keys.get(addressKey(parent)) instanceof String address
+              && !movedRepositories.contains(address)) {
+            programs.add("%s sends backups to %s".formatted(title, address));
+          }
           if (Set.of("before", "after", "domain").contains(parent) || keys.containsKey("command")) {
             programs.add(
                 "%s runs %s (%s)"
                     .formatted(title, YamlWriter.flow(keys.getOrDefault("command", keys)), parent));
           }
         });
+  }
+
+  private static String addressKey(String list) {
+    return list.equals("repositories") ? "address" : "repository";
   }
 
   private static void findSecrets(
@@ -233,7 +246,7 @@ public final class ConfigurationImporter {
   private static Map<String, Object> merge(List<ConfigSourceFile> sources) {
     var merged = new LinkedHashMap<String, Object>();
     sources.forEach(
-        source -> new YamlEditor(source).get(List.of()).ifPresent(data -> merge(merged, data)));
+        source -> new YamlEditor(source).copy(List.of()).ifPresent(data -> merge(merged, data)));
     return merged;
   }
 

@@ -2,6 +2,7 @@ package io.lumeo.policies;
 
 import java.time.Instant;
 import java.util.Collections;
+import java.util.EnumSet;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -36,6 +37,8 @@ public record RetentionCandidate(
     UNDER_INSPECTION,
     /// It was renamed or made writable, so it may be in use as something else.
     MODIFIED,
+    /// It is the newest of its volume, although a wrong clock has given an older one a later date.
+    MISDATED_NEWEST,
     /// Its store overflowed. Nothing can be read from it.
     INVALID
   }
@@ -50,6 +53,16 @@ public record RetentionCandidate(
   public static RetentionCandidate planned(String name, String volume, Instant at, String owner) {
     return new RetentionCandidate(
         name, name, volume, at, owner, new TreeSet<>(), Set.of(), new TreeSet<>());
+  }
+
+  /// Returns a copy that is [State#MISDATED_NEWEST] if its UUID is one of these.
+  public RetentionCandidate markedIfMisdated(Set<String> misdatedNewest) {
+    if (!misdatedNewest.contains(uuid)) {
+      return this;
+    }
+    var marked = EnumSet.of(State.MISDATED_NEWEST);
+    marked.addAll(states);
+    return new RetentionCandidate(uuid, name, volume, createdAt, owner, holds, marked, classes);
   }
 
   /// Returns whether the snapshot stays readable and unchanged until it is deleted.

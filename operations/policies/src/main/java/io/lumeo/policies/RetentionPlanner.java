@@ -185,6 +185,9 @@ public final class RetentionPlanner {
       for (var hold : snapshot.holds()) {
         keep(snapshot, "held by " + hold);
       }
+      if (snapshot.is(RetentionCandidate.State.MISDATED_NEWEST)) {
+        keep(snapshot, "it is the newest, although an older one has a later date");
+      }
       if (snapshot.is(RetentionCandidate.State.OPEN)) {
         keep(snapshot, "it is open");
       }

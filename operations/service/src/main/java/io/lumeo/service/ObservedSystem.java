@@ -16,6 +16,7 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.RemedyCommandTarget;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -99,5 +100,10 @@ public interface ObservedSystem {
     return level.compareTo(DisplayedHealthStatus.of(pool.health())) > 0
         ? JsonRecordMapper.enumName(level)
         : null;
+  }
+
+  /// Its state directory, if that is known without reading a configuration.
+  default Optional<Path> stateDirectory() {
+    return loadedConfiguration().map(Configuration::state);
   }
 }

@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Follows a Debian machine with its own kernel and systemd from the installation of the package to
-/// its removal. The checksums of its files and the database's acknowledged rows are kept outside
-/// the machine, and compared after every event.
+/// its removal, and then recovers it from its backups. The checksums of its files and the
+/// database's acknowledged rows are kept outside the machine, and compared after every event.
 ///
 /// The packaged server has the pool `tank` and its state on the second disk. The third disk has a
 /// pool of `lumeo up`, which becomes a service.
@@ -66,11 +66,16 @@ class MachineLifeIT {
   void createMachine() {
     // The AOT cache makes little difference in this guest.
     script("packaging/dist").run("--quick", "--deb", scratch).expectSuccess();
+    installDebian();
+  }
+
+  /// Boots from new disks.
+  private void installDebian() {
     var debian = script("quality/rig/fetch-tools").run("debian").expectSuccess().stdout().strip();
     disks = List.of(scratch.resolve("root"), scratch.resolve("tank"), scratch.resolve("other"));
     ExternalTool.named("cp").run("--sparse=always", debian, disks.getFirst()).expectSuccess();
     for (var disk : disks.subList(1, 3)) {
-      ExternalTool.named("mkfs.ext4").run("-q", "-m0", disk, "2G").expectSuccess();
+      ExternalTool.named("mkfs.ext4").run("-q", "-F", "-m0", disk, "2G").expectSuccess();
     }
     boot(disks);
   }
@@ -95,7 +100,9 @@ class MachineLifeIT {
     cutPower();
     powerOffWithUnsyncedFiles();
     bootWithALateDisk();
+    backUp();
     remove();
+    recoverOnANewMachine();
   }
 
   private void install() throws IOException {
@@ -247,6 +254,45 @@ class MachineLifeIT {
     assertThat(shell("cat /srv/other/late /srv/by-hand/late")).isEqualTo("late\nlate");
     assertThat(shell("journalctl --output=cat"))
         .doesNotContain("ordering cycle", "Missing '='", "logback", "disconnecting '");
+    verify();
+  }
+
+  /// The two large files would only add time.
+  private void backUp() {
+    checksums.keySet().removeIf(file -> file.contains("/large"));
+    shell(
+        """
+        rm $database/large*
+        fstrim $database
+        cp -r /etc/postgresql "$scratch"
+        RESTIC_PASSWORD=secret lumeo backup repository add offsite /srv/disk/repository
+        lumeo backup create tank:vol0 offsite
+        lumeo policy set often --backup offsite
+        await '[ $(ls /srv/disk/repository/snapshots | wc -l) -gt 1 ]'
+        """);
+  }
+
+  private void recoverOnANewMachine() {
+    shell("tar -C /srv/disk -cf \"$scratch/repository.tar\" repository; sync");
+    guest.cutPower();
+    installDebian();
+    checksums
+        .keySet()
+        .removeIf(file -> !file.startsWith(DATABASE) || file.endsWith("/before-removal"));
+    var output =
+        shell(
+            """
+            dpkg --install "$scratch"/*.deb
+            tar -C /mnt --no-same-owner -xf "$scratch/repository.tar"
+            RESTIC_PASSWORD=secret lumeo backup restore /mnt/repository --all /var/lib/lumeo/pool --yes 2>&1
+            systemctl enable lumeo-server && systemctl restart lumeo-server
+            mount --all --types lumeo
+            cp -a "$scratch/postgresql" /etc/ && chown -R postgres /etc/postgresql
+            pg_ctlcluster 15 main start
+            """);
+
+    assertThat(output)
+        .contains("/usr/bin/tee", "policies: often", "growth: db", "mount --all --types lumeo");
     verify();
   }
 

@@ -407,7 +407,7 @@ public final class ClusterCommands {
       @Parameters(
               paramLabel = "TARGET",
               description =
-                  "The repository: a directory, or s3://BUCKET/PREFIX (accessed with the key"
+                  "The repository: a name, a directory, or s3://BUCKET/PREFIX (accessed with the key"
                       + " in the AWS_* environment variables).")
           String where,
       @Option(names = "--data", description = "Include volume and file data.") boolean data,
@@ -415,14 +415,23 @@ public final class ClusterCommands {
               names = "--keep",
               paramLabel = "TIME",
               description = "Afterwards, delete backups of the same type that are older than TIME.")
-          @Nullable Duration keep)
+          @Nullable Duration keep,
+      @Option(
+              names = "--adopt",
+              description =
+                  "With --keep: also expire the backups that another machine wrote there.")
+          boolean adopt)
       throws StorageSystemException, IOException {
+    if (adopt && keep == null) {
+      throw new StorageSystemException.InvalidArgument("--adopt requires --keep");
+    }
     recovery(options, false)
         .backUp(
             where,
-            session.environment().variables(),
+            options.credentials,
             data,
             keep,
+            adopt,
             taken -> printer(options).done(taken.path(), taken));
   }
 

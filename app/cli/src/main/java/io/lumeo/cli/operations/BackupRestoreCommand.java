@@ -223,7 +223,8 @@ final class BackupRestoreCommand implements Callable<Integer> {
     }
     int code = session.print(options, report.results());
     report.lost().forEach((name, ranges) -> printLost(report, name, ranges));
-    printSteps(report, "Backups contain no secrets. Supply these:", report.missingSecrets());
+    printSteps(
+        report, "These secrets are not in the backup. Supply them:", report.missingSecrets());
     printSteps(report, "Next:", report.nextSteps());
     return code;
   }

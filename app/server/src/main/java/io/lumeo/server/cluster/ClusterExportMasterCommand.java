@@ -67,7 +67,8 @@ public final class ClusterExportMasterCommand implements Callable<Integer> {
             NodeConfiguration.read(file, PeerIdentity.Role.MASTER), singleMaster);
     try (var place = ClusterBackupLocation.of(target, environment.environment())) {
       place.reportRetriesTo(new ProgressBar(console.err(), false));
-      place.prepare(console::warn);
+
+      place.prepare(null, console::warn);
       console.print(place.write(saved).path() + "\n");
     }
     return ExitCode.OK.code();

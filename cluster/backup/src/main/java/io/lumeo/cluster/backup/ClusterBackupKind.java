@@ -1,16 +1,14 @@
 package io.lumeo.cluster.backup;
 
 import java.io.IOException;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
-import java.util.Comparator;
-import java.util.List;
+import java.time.format.ResolverStyle;
 import java.util.Locale;
 import java.util.regex.Pattern;
 
-/// The kind of a cluster backup. Backup names contain the UTC time, so they sort chronologically.
+/// The kind of a cluster backup. Backup names contain the UTC time.
 public enum ClusterBackupKind {
   METADATA("metadata_backup_", ".tar.gz"),
   DATA("data_backup_", "");
@@ -48,15 +46,9 @@ public enum ClusterBackupKind {
     return nameAt(free);
   }
 
-  /// Lists the names of completed backups. Those dated in the future come last, because a wrong
-  /// clock would otherwise make them hide all later backups.
-  List<String> listNewestFirst(ClusterBackupStore store) throws IOException {
-    var tomorrow = nameAt(Instant.now().plus(Duration.ofDays(1)));
-    return store.names(this).stream()
-        .filter(this::isName)
-        .sorted(
-            Comparator.comparing((String name) -> name.compareTo(tomorrow) > 0)
-                .thenComparing(Comparator.reverseOrder()))
-        .toList();
+  /// The time in a name, by the clock of the backup's writer.
+  Instant timeOf(String name) {
+    return TIME.withResolverStyle(ResolverStyle.LENIENT)
+        .parse(name.substring(prefix.length(), name.length() - suffix.length()), Instant::from);
   }
 }

@@ -3,6 +3,8 @@ package io.lumeo.cluster.backup;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.copies.backup.BackupCatalog;
+import io.lumeo.copies.backup.BackupVersion;
 import io.lumeo.copies.objects.ObjectStore;
 import io.lumeo.copies.objects.ObjectStores;
 import io.lumeo.copies.objects.RateLimiter;
@@ -17,9 +19,14 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// A restic repository for cluster backups, or one backup in it. For reading, it can also be an
@@ -31,6 +38,7 @@ public final class ClusterBackupLocation implements Closeable {
   private final Function<String, Optional<String>> environment;
   private final @Nullable BackupId selected;
   private @Nullable ClusterBackupStore store;
+  private @Nullable BackupCatalog catalog;
   private @Nullable RepositoryBackupStore repository;
 
   private ClusterBackupLocation(
@@ -77,26 +85,37 @@ public final class ClusterBackupLocation implements Closeable {
     objects.reportRetriesTo(progress);
   }
 
-  /// Opens the repository for writing, and creates it if there is none.
+  /// Opens the repository for writing, and creates it if there never was one.
   ///
+  /// @param owner remembers the repository and owns the new backups; null for a one-time export
   /// @param warnings receives the notice about a new repository's password
   /// @throws StorageException.InvalidArgument if this location is a single backup or file, or there
   ///   is no password
-  public void prepare(Consumer<String> warnings) throws IOException {
+  public void prepare(@Nullable BackupCatalog owner, Consumer<String> warnings) throws IOException {
     if (selected != null) {
       throw new StorageException.InvalidArgument(
           "%s is a single backup or file; specify the repository that holds the backups"
               .formatted(this));
     }
-    if (!RepositoryBackupStore.call(() -> ResticRepository.exists(objects))) {
+    catalog = owner;
+    if (RepositoryBackupStore.call(
+            () -> owner == null ? BackupCatalog.idOf(objects) : owner.requireExpected(objects))
+        .isEmpty()) {
       repository =
           new RepositoryBackupStore(
               RepositoryBackupStore.call(
-                  () -> ResticRepository.create(objects, password(), InstantSource.system())));
+                  () -> ResticRepository.create(objects, password(), InstantSource.system())),
+              catalog);
       warnings.accept(
           "created the repository %s; %s".formatted(this, ResticRepository.PASSWORD_WARNING));
     }
     var _ = repository();
+    if (owner != null) {
+      RepositoryBackupStore.call(() -> {
+        owner.remember(objects.name(), BackupCatalog.idOf(objects).orElseThrow());
+        return owner;
+      });
+    }
   }
 
   /// Creates a backup atomically and durably, after [#prepare].
@@ -121,17 +140,33 @@ public final class ClusterBackupLocation implements Closeable {
     return MasterMetadataArchive.write(saved, repository());
   }
 
-  /// Deletes the backups of a kind that are dated before `before`, except the latest.
+  /// Deletes the backups of a kind that are dated before `before`, except the latest. Only those
+  /// that the [owner][#prepare] wrote or has adopted are deleted.
   ///
+  /// @param adopt whether to adopt all backups of the kind first
+  /// @return the number of backups that belong to other writers
   /// @throws IOException if they cannot be listed or deleted
-  public void expire(ClusterBackupKind kind, Instant before, ProgressMonitor progress)
+  public int expire(ClusterBackupKind kind, Instant before, boolean adopt, ProgressMonitor progress)
       throws IOException {
-    var oldest = kind.nameAt(before.isBefore(Instant.EPOCH) ? Instant.EPOCH : before);
+    var owner = Objects.requireNonNull(catalog, "only an owner deletes backups");
+    var versions = new HashMap<>(repository().versions());
+    versions.keySet().removeIf(name -> !kind.isName(name));
+    int total = versions.size();
+    var contents =
+        RepositoryBackupStore.call(() -> {
+          if (adopt) {
+            owner.adopt(versions.values());
+          }
+          return owner.read();
+        });
+    versions.values().removeIf(version -> !contents.owns(version));
     var expired =
-        kind.listNewestFirst(repository()).stream()
+        repository().timeline(kind).oldestFirst().reversed().stream()
+            .filter(versions::containsKey)
             .skip(1)
-            .filter(name -> name.compareTo(oldest) < 0);
+            .filter(name -> kind.timeOf(name).isBefore(before));
     repository().delete(expired.toList(), progress);
+    return total - versions.size();
   }
 
   /// Opens the selected data backup, or else the latest. It is readable until this location is
@@ -191,7 +226,13 @@ public final class ClusterBackupLocation implements Closeable {
   }
 
   private Optional<BackupId> latest(ClusterBackupKind kind) throws IOException {
-    return kind.listNewestFirst(store()).stream().findFirst().map(name -> new BackupId(kind, name));
+    if (store() instanceof RepositoryBackupStore backups) {
+      requireOneHistory(backups.versions(), kind);
+    }
+    var timeline = store().timeline(kind);
+    return RepositoryBackupStore.call(
+            () -> timeline.newestBefore(Instant.MAX, Instant.now(), name -> name))
+        .map(name -> new BackupId(kind, name));
   }
 
   private ClusterBackupStore store() throws IOException {
@@ -209,12 +250,30 @@ public final class ClusterBackupLocation implements Closeable {
       repository =
           new RepositoryBackupStore(
               RepositoryBackupStore.call(
-                  () -> ResticRepository.open(objects, password(), InstantSource.system())));
+                  () -> ResticRepository.open(objects, password(), InstantSource.system())),
+              catalog);
     }
     return repository;
   }
 
   private String password() throws StorageSystemException {
     return RepositoryPassword.read(null, null, environment);
+  }
+
+  /// Unrelated writers are administrators of one cluster. Those with a common ancestor are copies
+  /// of a whole directory, which may include the cluster.
+  private static void requireOneHistory(Map<String, BackupVersion> versions, ClusterBackupKind kind)
+      throws StorageException {
+    var heads =
+        BackupVersion.heads(
+            versions.entrySet().stream().filter(entry -> kind.isName(entry.getKey())).toList(),
+            Map.Entry::getValue);
+    var writers =
+        heads.stream().flatMap(head -> head.getValue().counters().keySet().stream()).toList();
+    if (Set.copyOf(writers).size() < writers.size()) {
+      throw new StorageException.InvalidArgument(
+          "the latest backup is ambiguous, because copies of one installation have written backups; append one of these to the address: "
+              + heads.stream().map(head -> "/" + head.getKey()).collect(Collectors.joining(", ")));
+    }
   }
 }

@@ -1,8 +1,10 @@
 package io.lumeo.cluster.backup;
 
+import io.lumeo.storage.naming.Timeline;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
+import java.util.Optional;
 
 /// Reads cluster backups by name: a metadata archive is one file, and a data backup a directory.
 /// Not thread-safe.
@@ -23,6 +25,12 @@ sealed interface ClusterBackupStore permits LocalBackupStore, RepositoryBackupSt
 
   /// Lists the names of all entries that may be backups of this kind.
   List<String> names(ClusterBackupKind kind) throws IOException;
+
+  /// The names of the completed backups of a kind, in the order of their creation.
+  default Timeline<String> timeline(ClusterBackupKind kind) throws IOException {
+    return Timeline.of(
+        names(kind).stream().filter(kind::isName).toList(), _ -> Optional.empty(), kind::timeOf);
+  }
 
   byte[] readArchive(String name) throws IOException;
 

@@ -111,7 +111,7 @@ final class DataBackupWriter {
   }
 
   private @Nullable DataBackupReader previous(String cluster) throws IOException {
-    for (var name : ClusterBackupKind.DATA.listNewestFirst(store)) {
+    for (var name : store.timeline(ClusterBackupKind.DATA).oldestFirst().reversed()) {
       try {
         var backup = new DataBackupReader(store, name);
         if (backup.cluster().equals(cluster)) {

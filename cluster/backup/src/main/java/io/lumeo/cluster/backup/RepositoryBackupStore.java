@@ -2,6 +2,8 @@ package io.lumeo.cluster.backup;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.copies.backup.BackupCatalog;
+import io.lumeo.copies.backup.BackupVersion;
 import io.lumeo.copies.restic.BlobReader;
 import io.lumeo.copies.restic.RepositoryPruner;
 import io.lumeo.copies.restic.ResticId;
@@ -11,6 +13,7 @@ import io.lumeo.copies.restic.ResticSnapshot;
 import io.lumeo.copies.restic.SnapshotWriter;
 import io.lumeo.copies.restic.TreeNode;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.Timeline;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
@@ -24,16 +27,22 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /// Stores cluster backups in a restic repository, encrypted. Each is a snapshot with one file or
 /// directory, so `restic restore` produces what [LocalBackupStore] reads. Backups are published
 /// atomically and durably.
 final class RepositoryBackupStore implements ClusterBackupStore {
   private static final String TAG = "lumeo.cluster-backup";
+  private static final String SEQUENCE = "lumeo.sequence";
   private static final int BLOB_BYTES = 1 << 20;
 
   private final ResticRepository repository;
+  private final @Nullable BackupCatalog catalog;
 
   /// The files of the backups that were opened, by backup and path.
   private final Map<String, Map<String, TreeNode>> opened = new HashMap<>();
@@ -47,7 +56,9 @@ final class RepositoryBackupStore implements ClusterBackupStore {
     T run() throws StorageSystemException;
   }
 
-  RepositoryBackupStore(ResticRepository repository) {
+  /// @param catalog null if no installation is to own new backups
+  RepositoryBackupStore(ResticRepository repository, @Nullable BackupCatalog catalog) {
+    this.catalog = catalog;
     this.repository = repository;
   }
 
@@ -59,6 +70,21 @@ final class RepositoryBackupStore implements ClusterBackupStore {
   @Override
   public List<String> names(ClusterBackupKind kind) throws IOException {
     return List.copyOf(snapshots().keySet());
+  }
+
+  @Override
+  public Timeline<String> timeline(ClusterBackupKind kind) throws IOException {
+    var all = snapshots();
+    return Timeline.of(
+        all.keySet().stream().filter(kind::isName).toList(),
+        name -> Optional.of(sequenceOf(Objects.requireNonNull(all.get(name)))),
+        kind::timeOf);
+  }
+
+  /// The version of each backup, by its name.
+  Map<String, BackupVersion> versions() throws IOException {
+    return snapshots().entrySet().stream()
+        .collect(Collectors.toMap(Map.Entry::getKey, entry -> BackupVersion.of(entry.getValue())));
   }
 
   @Override
@@ -97,14 +123,17 @@ final class RepositoryBackupStore implements ClusterBackupStore {
 
   /// Deletes backups and frees their data.
   void delete(List<String> names, ProgressMonitor progress) throws IOException {
-    var ids =
-        snapshots().entrySet().stream()
-            .filter(entry -> names.contains(entry.getKey()))
-            .map(entry -> entry.getValue().id())
-            .toList();
+    var doomed = snapshots();
+    doomed.keySet().retainAll(names);
+    var ids = doomed.values().stream().map(ResticSnapshot::id).toList();
     if (!ids.isEmpty()) {
       call(() -> {
         repository.forget(ids);
+        if (catalog != null) {
+          catalog.forget(
+              doomed.values().stream()
+                  .collect(Collectors.toMap(one -> one.id().toString(), BackupVersion::of)));
+        }
         return RepositoryPruner.prune(repository, progress);
       });
     }
@@ -147,6 +176,15 @@ final class RepositoryBackupStore implements ClusterBackupStore {
         .snapshots()
         .forEach(snapshot -> snapshot.tag(TAG).ifPresent(name -> byName.put(name, snapshot)));
     return byName;
+  }
+
+  private static long sequenceOf(ResticSnapshot snapshot) {
+    return snapshot
+        .tag(TAG)
+        .flatMap(_ -> snapshot.tag(SEQUENCE))
+        .filter(text -> text.matches("\\d{1,18}"))
+        .map(Long::valueOf)
+        .orElse(0L);
   }
 
   private static void collect(
@@ -259,12 +297,27 @@ final class RepositoryBackupStore implements ClusterBackupStore {
             kind == ClusterBackupKind.METADATA
                 ? top
                 : List.of(TreeNode.directory(name, writer.saveTree(top, takenAt)));
+        long last =
+            writer.snapshots().stream()
+                .mapToLong(RepositoryBackupStore::sequenceOf)
+                .max()
+                .orElse(0);
+        var tags = new ArrayList<>(List.of("lumeo", TAG + "=" + name, SEQUENCE + "=" + (last + 1)));
+        if (catalog != null) {
+          tags.addAll(
+              catalog
+                  .begin(
+                      locationOf(name),
+                      writer.snapshots().stream().map(BackupVersion::of).toList(),
+                      List.of())
+                  .tags());
+        }
         return writer.commit(
             writer.saveTree(root, takenAt),
             takenAt,
             ResticRepository.localHost(),
             "/" + name,
-            List.of("lumeo", TAG + "=" + name));
+            tags);
       });
     }
 

@@ -7,6 +7,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.copies.backup.BackupCatalog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,6 +25,7 @@ class ClusterBackupLocationTest {
   private static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
 
   @TempDir Path directory;
+  @TempDir Path stateDirectory;
   private ClusterBackupLocation place;
 
   @BeforeEach
@@ -47,9 +49,9 @@ class ClusterBackupLocationTest {
   }
 
   @Test
-  void theLatestArchiveIsRead() throws Exception {
+  void theLatestArchiveIsReadEvenIfTheClockWasSetBack() throws Exception {
+    write(NOW.plusSeconds(60));
     write(NOW);
-    write(NOW.minusSeconds(60));
     assertThat(place.readMetadata().description().takenAt()).isEqualTo(NOW);
   }
 
@@ -63,7 +65,7 @@ class ClusterBackupLocationTest {
   void expiryNeverDeletesTheLatestBackup() throws Exception {
     var older = write(NOW.minusSeconds(60));
     var latest = write(NOW);
-    place.expire(ClusterBackupKind.METADATA, NOW.plusSeconds(60), ProgressMonitor.none());
+    place.expire(ClusterBackupKind.METADATA, NOW.plusSeconds(60), false, ProgressMonitor.none());
     assertThatThrownBy(at(older, "secret")::readMetadata)
         .isInstanceOf(StorageException.NotFound.class);
     assertThat(at(latest, "secret").readMetadata().description().takenAt()).isEqualTo(NOW);
@@ -101,7 +103,7 @@ class ClusterBackupLocationTest {
   }
 
   private Path write(Instant at) throws IOException {
-    place.prepare(_ -> {});
+    place.prepare(new BackupCatalog(stateDirectory, _ -> {}), _ -> {});
     return Path.of(place.write(state(at)).path());
   }
 
@@ -117,5 +119,32 @@ class ClusterBackupLocationTest {
     write(NOW);
 
     assertThat(place.readMetadata().description().takenAt()).isEqualTo(NOW);
+  }
+
+  @Test
+  void anotherWritersBackupsExpireOnlyOnceAdopted(@TempDir Path otherState) throws Exception {
+    var original = write(NOW.minusSeconds(60));
+    stateDirectory = otherState;
+    open();
+    write(NOW);
+
+    assertThat(place.expire(ClusterBackupKind.METADATA, NOW, false, ProgressMonitor.none()))
+        .isOne();
+    assertThat(at(original, "secret").readMetadata()).isNotNull();
+
+    assertThat(place.expire(ClusterBackupKind.METADATA, NOW, true, ProgressMonitor.none()))
+        .isZero();
+    assertThatThrownBy(at(original, "secret")::readMetadata)
+        .isInstanceOf(StorageException.NotFound.class);
+  }
+
+  @Test
+  void noRepositoryIsCreatedInPlaceOfAMissingOne(@TempDir Path elsewhere) throws Exception {
+    write(NOW);
+    Files.move(directory, elsewhere.resolve("unmounted"));
+    open();
+
+    assertThatThrownBy(() -> write(NOW)).isInstanceOf(StorageException.NotFound.class);
+    assertThat(directory).doesNotExist();
   }
 }

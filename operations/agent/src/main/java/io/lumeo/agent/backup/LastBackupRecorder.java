@@ -37,14 +37,13 @@ public record LastBackupRecorder(ManagedHost host, SnapshotCopier.ChangeApplier 
   }
 
   /// Whether no policy made the backup.
-  public static boolean isManual(LastBackup last) {
+  private static boolean isManual(LastBackup last) {
     return last.destination().equals(manualDestination(last.repository()));
   }
 
-  /// Whether a manual backup is no longer in its directory. This needs no password.
+  /// Whether a backup is no longer in its directory. This needs no password.
   public static boolean hasVanished(LastBackup last) {
-    return isManual(last)
-        && !ObjectStores.isBucket(last.address())
+    return !ObjectStores.isBucket(last.address())
         && Files.notExists(Path.of(last.address(), "snapshots", last.backup()));
   }
 

@@ -25,14 +25,15 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// A repository together with this installation's [catalog][BackupCatalog]. It reads the password
-/// and opens the repository when that is first needed. Not thread-safe.
+/// A repository together with this installation's [catalog][BackupCatalog]. It opens the repository
+/// when that is first needed. Not thread-safe.
 public final class RepositorySession implements AutoCloseable {
   private final RepositorySettings settings;
   private final ObjectStore store;
-  private final SecretReader secrets;
+  private final Function<String, Optional<String>> environment;
 
   private final InstantSource clock;
   private BackupCatalog catalog;
@@ -52,17 +53,10 @@ public final class RepositorySession implements AutoCloseable {
       InstantSource clock)
       throws StorageSystemException {
     this.settings = settings;
-    this.secrets = secrets;
+
     this.catalog = catalog;
     this.clock = clock;
-    var variables = new HashMap<String, String>();
-    settings.region().ifPresent(region -> variables.put("AWS_REGION", region));
-    if (settings.accessKeyId().isPresent()) {
-      variables.put("AWS_ACCESS_KEY_ID", settings.accessKeyId().get());
-      variables.put("AWS_SECRET_ACCESS_KEY", read(settings.secretAccessKey().orElseThrow()));
-    }
-    Function<String, Optional<String>> environment =
-        name -> Optional.ofNullable(variables.get(name)).or(() -> secrets.variable(name));
+    environment = environment(settings, secrets);
     store =
         includeDeleted
             ? ObjectStores.openIncludingDeleted(settings.address(), environment)
@@ -72,6 +66,28 @@ public final class RepositorySession implements AutoCloseable {
                 settings.uploadLimit().isPresent()
                     ? RateLimiter.of(settings.uploadLimit().get())
                     : RateLimiter.unlimited());
+  }
+
+  /// The process's `AWS_*` and `RESTIC_PASSWORD*` variables, overridden by the settings.
+  ///
+  /// @throws StorageSystemException.Denied if a secret is unreadable
+  public static Function<String, Optional<String>> environment(
+      RepositorySettings settings, SecretReader secrets) throws StorageSystemException.Denied {
+    var overrides = new HashMap<String, Optional<String>>();
+    settings.region().ifPresent(_ -> overrides.put("AWS_REGION", settings.region()));
+    if (settings.accessKeyId().isPresent()) {
+      overrides.put("AWS_ACCESS_KEY_ID", settings.accessKeyId());
+      overrides.put(
+          "AWS_SECRET_ACCESS_KEY",
+          Optional.of(read(secrets, settings.secretAccessKey().orElseThrow())));
+      overrides.put("AWS_SESSION_TOKEN", Optional.empty());
+    }
+    if (settings.password().isPresent()) {
+      overrides.put("RESTIC_PASSWORD", Optional.of(read(secrets, settings.password().get())));
+      overrides.put("RESTIC_PASSWORD_FILE", Optional.empty());
+      overrides.put("RESTIC_PASSWORD_COMMAND", Optional.empty());
+    }
+    return name -> overrides.getOrDefault(name, secrets.variable(name));
   }
 
   public RepositorySettings settings() {
@@ -101,10 +117,7 @@ public final class RepositorySession implements AutoCloseable {
   /// @throws StorageSystemException if there is none, or it is unreadable
   public String password() throws StorageSystemException {
     if (password == null) {
-      password =
-          settings.password().isPresent()
-              ? read(settings.password().get())
-              : RepositoryPassword.read(null, null, secrets::variable);
+      password = RepositoryPassword.read(null, null, environment);
     }
     return password;
   }
@@ -179,7 +192,7 @@ public final class RepositorySession implements AutoCloseable {
             .collect(Collectors.toMap(VolumeBackup::id, VolumeBackup::version)));
   }
 
-  /// Records the result of verifying these backups.
+  /// Records the result of verifying these backups, and marks all others that share their damage.
   ///
   /// @throws StorageSystemException if the catalog cannot be read
   public void recordVerification(
@@ -190,13 +203,14 @@ public final class RepositorySession implements AutoCloseable {
     var damaged = report.affectedIds();
     var now = clock.instant();
     catalog.edit(contents ->
-        backups.forEach(backup ->
-            contents
-                .verifications()
-                .put(
-                    backup.id(),
-                    new BackupCatalog.BackupVerification(
-                        now, damaged.contains(backup.id()), sample.parts() == 1))));
+        Stream.concat(backups.stream().map(VolumeBackup::id), damaged.stream())
+            .forEach(backup ->
+                contents
+                    .verifications()
+                    .put(
+                        backup,
+                        new BackupCatalog.BackupVerification(
+                            now, damaged.contains(backup), sample.parts() == 1))));
   }
 
   @Override
@@ -204,7 +218,8 @@ public final class RepositorySession implements AutoCloseable {
     store.close();
   }
 
-  private String read(SecretSource secret) throws StorageSystemException.Denied {
+  private static String read(SecretReader secrets, SecretSource secret)
+      throws StorageSystemException.Denied {
     try {
       return secrets.read(secret).reveal().strip();
     } catch (IOException e) {

@@ -184,9 +184,11 @@ record BackupBacklog(BackupDestination destination) {
         plan(candidates.values()).kept().stream()
             .map(RetentionCandidate::uuid)
             .collect(Collectors.toSet());
+    var misdated = VolumeSelection.misdatedNewest(inventory);
     var wanted = new ArrayList<Volume>();
     for (var snapshot : snapshots) {
-      if (snapshot.readOnly() && kept.contains(snapshot.uuid())) {
+      if (snapshot.readOnly()
+          && (kept.contains(snapshot.uuid()) || misdated.contains(snapshot.uuid()))) {
         wanted.add(snapshot);
       } else {
         destination.changeHolds(snapshot, List.of(), List.of(settings().id()));
@@ -196,10 +198,17 @@ record BackupBacklog(BackupDestination destination) {
   }
 
   private void expire(List<VolumeBackup> backups) throws StorageSystemException, IOException {
+    var misdated =
+        backups.stream().collect(Collectors.groupingBy(VolumeBackup::history)).values().stream()
+            .flatMap(all -> VolumeBackup.timeline(all).misdatedNewest().stream())
+            .map(VolumeBackup::id)
+            .collect(Collectors.toSet());
     var deletions =
         plan(
                 backups.stream()
-                    .map(backup -> candidate(backup.id(), backup.history(), backup.takenAt()))
+                    .map(backup ->
+                        candidate(backup.id(), backup.history(), backup.takenAt())
+                            .markedIfMisdated(misdated))
                     .toList())
             .deletions()
             .stream()

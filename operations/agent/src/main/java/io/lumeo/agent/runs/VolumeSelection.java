@@ -1,10 +1,12 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.configuration.settings.VolumeSelector;
+import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.policies.RetentionCandidate;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.Timeline;
 import io.lumeo.storage.naming.VolumeTags;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -13,6 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// Selects the volumes and snapshots of an inventory that policies are about. Pure functions.
@@ -69,9 +72,23 @@ public final class VolumeSelection {
   ///
   /// @param inspected the uuids of those that are being verified
   public static List<RetentionCandidate> snapshots(Inventory inventory, Set<String> inspected) {
+    var misdated = misdatedNewest(inventory);
     return snapshotVolumes(inventory)
-        .map(volume -> facts(volume, inspected.contains(volume.uuid())))
+        .map(volume -> facts(volume, inspected.contains(volume.uuid())).markedIfMisdated(misdated))
         .toList();
+  }
+
+  /// The UUIDs of the snapshots that are [Timeline#misdatedNewest] among those that policies took
+  /// of their volume.
+  static Set<String> misdatedNewest(Inventory inventory) {
+    return snapshotVolumes(inventory)
+        .filter(snapshot -> VolumeTags.hasPolicy(snapshot.tags()))
+        .collect(Collectors.groupingBy(SnapshotCopier::originOf))
+        .values()
+        .stream()
+        .flatMap(all -> Timeline.ofSnapshots(all).misdatedNewest().stream())
+        .map(Volume::uuid)
+        .collect(Collectors.toSet());
   }
 
   static Stream<Volume> snapshotVolumes(Inventory inventory) {

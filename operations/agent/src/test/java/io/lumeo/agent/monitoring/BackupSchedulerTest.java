@@ -3,7 +3,9 @@ package io.lumeo.agent.monitoring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.AgentFixture;
+import io.lumeo.agent.JobRunRecord;
 import io.lumeo.agent.runs.BackupScheduler;
+import io.lumeo.agent.runs.ManualPolicyRun;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.SnapshotScheduler;
 import io.lumeo.alerts.metrics.MetricSample;
@@ -12,6 +14,7 @@ import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.copies.backup.BackupListing;
 import io.lumeo.copies.backup.VerificationReport;
 import io.lumeo.copies.backup.VolumeBackup;
@@ -33,6 +36,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -210,6 +214,47 @@ class BackupSchedulerTest {
     backups.cleanUp(host.contents());
 
     assertThat(heldBy(ID + ".base")).isEmpty();
+  }
+
+  @Test
+  void backupsOfAnotherWriterAreReportedAndKeptUntilAdopted() throws Exception {
+    configure("0 12 * * *", "");
+    pass(1, Duration.ofDays(1));
+    Files.delete(directory.resolve("backup-catalog.json"));
+    pass(5, Duration.ofDays(1));
+
+    assertThat(backupTimes()).hasSize(5).contains(daysAgo(5));
+    assertThat(metric("lumeo_backup_other_writer")).isOne();
+
+    new BackupCatalog(directory, _ -> {})
+        .adopt(
+            BackupListing.read(repository).backups().stream().map(VolumeBackup::version).toList());
+    pass(1, Duration.ofHours(1));
+    assertThat(metric("lumeo_backup_other_writer")).isZero();
+    assertThat(backupTimes()).hasSize(5);
+    pass(1, Duration.ofHours(23));
+    assertThat(backupTimes()).hasSize(4);
+  }
+
+  @Test
+  void aManualRunIgnoresTheScheduleAndFailsWithoutItsRepository() throws Exception {
+    configure("0 12 * * *", "schedule: 0 0 1 1 *");
+    pass(1, Duration.ofDays(1));
+    var policy = configuration.policy("p");
+    Callable<JobRunRecord.Result> run =
+        () ->
+            ManualPolicyRun.backUp(
+                    place.on(AgentFixture.host(host)),
+                    ResolvedPolicy.of(policy),
+                    policy.backups().getFirst(),
+                    ProgressMonitor.none(),
+                    _ -> {})
+                .result();
+
+    assertThat(run.call()).isEqualTo(JobRunRecord.Result.DONE);
+    assertThat(backupTimes()).containsExactly(daysAgo(0));
+    Files.move(disk, directory.resolve("unmounted"));
+    assertThat(run.call()).isEqualTo(JobRunRecord.Result.FAILED);
   }
 
   private void configure(String schedule, String more) throws Exception {

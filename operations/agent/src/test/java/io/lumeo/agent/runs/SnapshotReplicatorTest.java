@@ -4,8 +4,10 @@ import static io.lumeo.agent.AgentFixture.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.AgentFixture;
+import io.lumeo.agent.InstallationId;
 import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.SequentialReplicator;
+import io.lumeo.agent.backup.UnownedCopies;
 import io.lumeo.agent.change.InterruptedPlanRecovery;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
@@ -154,6 +156,38 @@ class SnapshotReplicatorTest {
         .filter(volume -> volume.tags().contains(HELD))
         .map(Volume::name)
         .toList();
+  }
+
+  @Test
+  void aCopiedInstallationLeavesTheOriginalsCopiesUntilItAdoptsThem(@TempDir Path copied)
+      throws Exception {
+    var database = place.state().database();
+    var original =
+        InstallationId.open(database, directory, new Random(1)).scope(AgentFixture.host(backup));
+    var twin =
+        InstallationId.open(database, copied, new Random(1)).scope(AgentFixture.host(backup));
+    copying =
+        new SequentialReplicator(place.on(AgentFixture.host(source)), _ -> Optional.of(original));
+    protect();
+    nextDay();
+    copy();
+    var first = copies().getFirst().uuid();
+
+    copying = new SequentialReplicator(place.on(AgentFixture.host(source)), _ -> Optional.of(twin));
+    protectionOfBackup = new SnapshotScheduler(place.on(twin));
+    for (int day = 0; day < 8; day++) {
+      nextDay();
+      copy();
+    }
+    assertThat(copies()).map(Volume::uuid).contains(first);
+    assertThat(place.problems().all())
+        .anyMatch(problem -> problem.detail().contains("second writer"));
+
+    UnownedCopies.find(
+            "p", configuration.policy("p").copies().getFirst(), twin, twin.system().inventory())
+        .adopt((system, change) -> system.apply(system.plan(change), ProgressMonitor.none()));
+    nextDay();
+    assertThat(copies()).map(Volume::uuid).doesNotContain(first);
   }
 
   @Test

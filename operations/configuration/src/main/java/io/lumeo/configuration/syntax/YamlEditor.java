@@ -48,9 +48,23 @@ public record YamlEditor(ConfigSourceFile source) {
     }
   }
 
+  /// A number or boolean as it was written.
+  private record UnquotedScalar(String text) {
+    @Override
+    public String toString() {
+      return text;
+    }
+  }
+
   /// The data at a path, with scalars as strings; empty if there is none.
   public Optional<Object> get(List<Object> path) {
-    var value = data();
+    return copy(path).map(YamlEditor::plain);
+  }
+
+  /// A mutable copy of the data at a path, whose scalars keep their types when it is written again.
+  /// Only text is a string.
+  public Optional<Object> copy(List<Object> path) {
+    var value = parse().map(YamlEditor::typed);
     for (var step : path) {
       value = value.flatMap(parent -> child(parent, step));
     }
@@ -206,10 +220,12 @@ public record YamlEditor(ConfigSourceFile source) {
   }
 
   private Optional<Object> data() {
+    return parse().map(YamlEditor::plain);
+  }
+
+  private Optional<YamlNode.Mapping> parse() {
     var errors = new ArrayList<ConfigError>();
-    return BoundedYamlParser.parse(source, errors)
-        .filter(_ -> errors.isEmpty())
-        .map(YamlEditor::plain);
+    return BoundedYamlParser.parse(source, errors).filter(_ -> errors.isEmpty());
   }
 
   private static Optional<Object> child(Object parent, Object step) {
@@ -218,6 +234,19 @@ public record YamlEditor(ConfigSourceFile source) {
       case List<?> list when step instanceof Integer index && index < list.size() ->
           Optional.of(list.get(index));
       default -> Optional.empty();
+    };
+  }
+
+  private static Object typed(YamlNode node) {
+    return switch (node) {
+      case YamlNode.Mapping mapping -> {
+        var entries = new LinkedHashMap<String, Object>();
+        mapping.entries().forEach(entry -> entries.put(entry.key(), typed(entry.value())));
+        yield entries;
+      }
+      case YamlNode.Sequence sequence -> sequence.items().stream().map(YamlEditor::typed).toList();
+      case YamlNode.Scalar scalar ->
+          scalar.type() == YamlNode.Type.TEXT ? scalar.text() : new UnquotedScalar(scalar.text());
     };
   }
 

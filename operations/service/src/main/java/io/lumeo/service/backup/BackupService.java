@@ -283,19 +283,38 @@ public record BackupService(ServiceContext context) {
         listing.filter(
             backup -> name.equals(backup.name()) || name.equals(backup.volume() + "@latest"));
     var own = matching.filter(backup -> catalog.knows(backup.version()));
-    if (own.backups().isEmpty()) {
-      return listing.find(name);
+    if (own.backups().isEmpty()
+        || isLocal(context, matching.filter(backup -> !catalog.knows(backup.version())))) {
+      own = listing;
     }
     var found = own.find(name);
     matching.backups().reversed().stream()
-        .filter(
-            other -> !catalog.knows(other.version()) && !found.version().follows(other.version()))
+        .filter(other ->
+            !other.equals(found)
+                && (catalog.knows(found.version())
+                    || !other.version().writer().equals(found.version().writer()))
+                && !catalog.knows(other.version()))
         .findFirst()
         .ifPresent(other ->
             context.warn(
-                "using this installation's backup %s; another installation has backed up a volume of that name too, most recently as %s"
+                "using backup %s; another installation, such as the original or a copy, has backed up that volume too, most recently as %s"
                     .formatted(found.shortId(), other.shortId())));
     return found;
+  }
+
+  /// Whether a backup has a snapshot of the default system, although the catalog does not know it.
+  private static boolean isLocal(ServiceContext context, BackupListing unknown) {
+    try {
+      return !unknown.backups().isEmpty()
+          && context.read(
+              "",
+              (_, names) ->
+                  unknown.backups().stream()
+                      .anyMatch(
+                          backup -> names.inventory().volume(backup.snapshotUuid()).isPresent()));
+    } catch (StorageSystemException | IOException _) {
+      return false; // a restore must not depend on the system that it replaces
+    }
   }
 
   /// The names of backups by their IDs. A full ID also selects a snapshot that is unreadable.

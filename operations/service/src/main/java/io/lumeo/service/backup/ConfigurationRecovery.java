@@ -134,6 +134,8 @@ record ConfigurationRecovery(
     var configuration = parse();
     if (credentials.isPresent()) {
       credentials.get().writeSecrets(secrets);
+      RepositoryConfigEditor.grantToServer(
+          credentials.get().address(), configuration.state(), context::warn);
     }
     if (context.hasAgent(configuration)) {
       new FileConfigurationStore(context.environment(), new ConfigurationFile(file))

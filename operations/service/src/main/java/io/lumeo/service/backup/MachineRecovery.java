@@ -41,8 +41,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedSet;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// One run of [MachineRecoveryService]. The configuration comes after the volumes, so that no
@@ -108,7 +110,7 @@ final class MachineRecovery {
       Stream.concat(programs.stream(), mounts.stream())
           .forEach(line -> context.warn("to be installed: " + line));
       context.confirm(
-          "the commands and mounts above will be installed on this machine (--volumes-only omits them)");
+          "the settings and mounts above will be installed on this machine (--volumes-only omits them)");
     }
     if (target.needsPool()) {
       results.add(
@@ -345,7 +347,14 @@ final class MachineRecovery {
       var applier =
           new SnapshotCopyRun(workspace.changes(), workspace.recorder(), context.author())
               .applier();
+      var live = liveHistories(host);
       for (var volume : restored.entrySet()) {
+        if (live.contains(volume.getValue().history())) {
+          context.warn(
+              "%s starts a new backup history, because its original still exists"
+                  .formatted(volume.getKey().name()));
+          continue;
+        }
         applier.applyOrThrow(
             host.system(),
             new Change.SetTags(
@@ -357,6 +366,28 @@ final class MachineRecovery {
       session.trust();
       new LastBackupRecorder(host, applier).update(session, listing);
     }
+  }
+
+  /// The histories of this installation's other volumes. In a shared one, each volume's backups
+  /// would displace the other's.
+  private Set<String> liveHistories(ManagedHost opened) throws StorageSystemException, IOException {
+    var volumes = new ArrayList<>(opened.system().basicInventory().volumes());
+    for (var configuration : context.findConfiguration(target.system()).stream().toList()) {
+      for (var host : configuration.hosts()) {
+        try {
+          volumes.addAll(context.open(configuration, host).system().basicInventory().volumes());
+        } catch (StorageSystemException failure) {
+          context.warn(
+              "assuming that %s has none of the original volumes: %s"
+                  .formatted(host.name(), failure.getMessage()));
+        }
+      }
+    }
+    var own = restored.keySet().stream().map(Volume::uuid).collect(Collectors.toSet());
+    return volumes.stream()
+        .filter(volume -> !own.contains(volume.uuid()) && !VolumeTags.isInTrash(volume.tags()))
+        .map(VolumeBackup::historyOf)
+        .collect(Collectors.toSet());
   }
 
   private void installConfiguration(

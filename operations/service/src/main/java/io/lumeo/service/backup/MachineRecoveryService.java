@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 /// Recovers a storage system from a repository alone: its volumes with their properties, its
 /// configuration and its persistent mounts.
 ///
-/// It only reads the repository and replaces nothing, so it can be repeated after an interruption,
-/// and rehearsed while the original runs. It installs programs and mounts on this machine, so it is
-/// not offered to remote callers.
+/// It changes no backup and replaces nothing, so it can be repeated after an interruption, and
+/// rehearsed while the original runs. It installs programs and mounts on this machine, so it is not
+/// offered to remote callers.
 public record MachineRecoveryService(LocalServiceContext context) {
   /// What to recover.
   ///

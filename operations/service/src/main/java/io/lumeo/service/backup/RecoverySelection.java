@@ -5,12 +5,15 @@ import io.lumeo.copies.backup.BackupListing;
 import io.lumeo.copies.backup.RecoveryManifest;
 import io.lumeo.copies.backup.VolumeBackup;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.Timeline;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -22,12 +25,14 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param manifest the newest one among the selected backups
 /// @param volumes the backup of each volume, by its name on the new machine
+/// @param properties by [history][VolumeBackup#history]
 /// @param ancestors all backups that the new machine continues
 /// @param withoutBackup the names of the volumes that cannot be recovered
 /// @param deleted the last backups of volumes that had been deleted
 record RecoverySelection(
     Optional<RecoveryManifest> manifest,
     SortedMap<String, VolumeBackup> volumes,
+    Map<String, RecoveryManifest.VolumeProperties> properties,
     List<VolumeBackup> ancestors,
     List<String> withoutBackup,
     List<VolumeBackup> deleted) {
@@ -46,17 +51,31 @@ record RecoverySelection(
                     || head.version().follows(backup.version()))
             .backups();
     var current = restore.manifest(head);
-    var related =
+    // The system may have had other host names before.
+    var hosts =
         lineage.stream()
             .filter(backup ->
                 backup.host().equals(head.host())
                     || current.flatMap(all -> all.propertiesOf(backup)).isPresent())
-            .map(VolumeBackup::history)
+            .map(VolumeBackup::host)
             .collect(Collectors.toSet());
-    var ancestors = lineage.stream().filter(backup -> related.contains(backup.history())).toList();
+    var ancestors = lineage.stream().filter(backup -> hosts.contains(backup.host())).toList();
+    var dated = new ArrayList<VolumeBackup>();
+    for (var backup : ancestors) {
+      if (!cutoff.equals(Instant.MAX)
+          && Timeline.isInFuture(backup.takenAt(), listing.listedAt())) {
+        restore
+            .context()
+            .warn(
+                "ignoring backup %s (%s), which is dated in the future"
+                    .formatted(backup.name(), backup.shortId()));
+      } else {
+        dated.add(backup);
+      }
+    }
     var newest = new ArrayList<VolumeBackup>();
     for (var history :
-        ancestors.stream().collect(Collectors.groupingBy(VolumeBackup::history)).values()) {
+        dated.stream().collect(Collectors.groupingBy(VolumeBackup::history)).values()) {
       VolumeBackup.timeline(history)
           .newestBefore(cutoff, listing.listedAt(), VolumeBackup::name)
           .ifPresent(newest::add);
@@ -73,23 +92,47 @@ record RecoverySelection(
     for (var each = newest.iterator(); manifest.isEmpty() && each.hasNext(); ) {
       manifest = restore.manifest(each.next());
     }
-    return named(manifest, newest, ancestors);
+    var properties = new HashMap<String, RecoveryManifest.VolumeProperties>();
+    manifest.ifPresent(
+        all -> all.volumes().forEach(volume -> properties.put(volume.history(), volume)));
+    // Only a volume's own writer knows that it was deleted. A later one may just have failed to
+    // restore it.
+    for (var backup : newest) {
+      var writer = backup.version().writer();
+      if (!properties.containsKey(backup.history())
+          && !writer.equals(newest.getFirst().version().writer())) {
+        var last =
+            dated.stream()
+                .filter(other ->
+                    other.version().writer().equals(writer) && other.takenAt().isBefore(cutoff))
+                .max(UPLOAD_ORDER)
+                .orElseThrow();
+        restore
+            .manifest(last)
+            .flatMap(all -> all.propertiesOf(backup))
+            .ifPresent(volume -> properties.put(volume.history(), volume));
+      }
+    }
+    return named(manifest, properties, newest, ancestors, restore.context()::warn);
   }
 
   Optional<RecoveryManifest.VolumeProperties> propertiesOf(VolumeBackup backup) {
-    return manifest.flatMap(all -> all.propertiesOf(backup));
+    return Optional.ofNullable(properties.get(backup.history()));
   }
 
   /// Volumes of different pools may have had the same name.
   private static RecoverySelection named(
       Optional<RecoveryManifest> manifest,
+      Map<String, RecoveryManifest.VolumeProperties> known,
       List<VolumeBackup> newest,
-      List<VolumeBackup> ancestors) {
+      List<VolumeBackup> ancestors,
+      Consumer<String> warnings) {
     var histories = newest.stream().map(VolumeBackup::history).collect(Collectors.toSet());
     var selection =
         new RecoverySelection(
             manifest,
             new TreeMap<>(),
+            known,
             ancestors,
             manifest.stream()
                 .flatMap(all -> all.volumes().stream())
@@ -109,6 +152,11 @@ record RecoverySelection(
       var free = name;
       for (int number = 2; selection.volumes.containsKey(free); number++) {
         free = name + "-" + number;
+      }
+      if (!free.equals(name)) {
+        warnings.accept(
+            "two pools had a volume named %s, so backup %s becomes %s; check that a policy selects it"
+                .formatted(name, backup.shortId(), free));
       }
       selection.volumes.put(free, backup);
     }

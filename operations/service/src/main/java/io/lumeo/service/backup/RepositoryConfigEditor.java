@@ -1,15 +1,24 @@
 package io.lumeo.service.backup;
 
 import io.lumeo.agent.backup.RepositorySession;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.configuration.ConfigListEditor;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.copies.backup.BackupCatalog;
+import io.lumeo.copies.objects.ObjectStores;
 import io.lumeo.copies.restic.ResticRepository;
+import io.lumeo.filesystem.ExternalToolRunner;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /// Adds and removes named repositories. Their secrets go to private files in the state directory,
 /// which outlast them: one may be the last copy of a password.
@@ -47,6 +56,7 @@ record RepositoryConfigEditor(ServiceContext context) {
       if (!context.dryRun()) {
         session.trust();
         spec.writeSecrets(secrets);
+        grantToServer(session.address(), state, context::warn);
         synchronized (store.monitor()) {
           var before = store.sources();
           store.replace(
@@ -84,6 +94,37 @@ record RepositoryConfigEditor(ServiceContext context) {
             reason.isEmpty() ? "remove repository '%s'".formatted(name) : reason);
       }
       return view;
+    }
+  }
+
+  /// Gives root's directory repository to the user of the state directory, as whom the server makes
+  /// the scheduled backups.
+  static void grantToServer(String address, Path state, Consumer<String> warnings)
+      throws IOException {
+    var user = Files.getOwner(state);
+    if (!ObjectStores.isBucket(address)
+        && TrustedDirectory.callerIsRoot()
+        && !TrustedDirectory.isCallerOrRoot(user)
+        && TrustedDirectory.isCallerOrRoot(
+            Files.getOwner(Path.of(address), LinkOption.NOFOLLOW_LINKS))) {
+      // The directory may have other content too.
+      var command =
+          new ArrayList<>(
+              List.of("chown", "--recursive", "--no-dereference", "--reference", state.toString()));
+      Stream.of("config", "data", "index", "keys", "locks", "snapshots", "damaged", "tmp")
+          .map(name -> Path.of(address, name))
+          .filter(Files::exists)
+          .forEach(path -> command.add(path.toString()));
+      var result = new ExternalToolRunner().run("coreutils", command);
+      if (result.exitCode() == 0) {
+        Files.setOwner(Path.of(address), user);
+      }
+      warnings.accept(
+          result.exitCode() == 0
+              ? "%s now belongs to user %s; outside /mnt, /media, /srv and /backup, the packaged server also needs it in ReadWritePaths="
+                  .formatted(address, user.getName())
+              : "user %s makes the scheduled backups, and must be able to write to %s: %s"
+                  .formatted(user.getName(), address, result.reason()));
     }
   }
 

@@ -1,5 +1,6 @@
 package io.lumeo.service.cluster;
 
+import io.lumeo.agent.backup.RepositorySession;
 import io.lumeo.cluster.backup.ClusterBackupKind;
 import io.lumeo.cluster.backup.ClusterBackupLocation;
 import io.lumeo.cluster.backup.ClusterBackupSummary;
@@ -8,12 +9,15 @@ import io.lumeo.cluster.files.ClusterFileRecovery;
 import io.lumeo.cluster.protocol.status.MasterRestoreReport;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.common.text.UnitFormat;
+import io.lumeo.configuration.settings.RepositorySettings;
+import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ProgressActivity;
-import io.lumeo.service.local.EnvironmentVariables;
+import io.lumeo.service.local.ResolvedStorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -30,25 +34,40 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
 
   /// Takes a backup, and then deletes expired ones.
   ///
-  /// @param location a restic repository: a directory or `s3://BUCKET/PREFIX`
+  /// @param location a restic repository: a configured name, a directory or `s3://BUCKET/PREFIX`
+  /// @param credentials the directory that selected the cluster, if no configuration did
   /// @param data whether to include volumes and files
   /// @param keep null to delete none
+  /// @param adopt whether `keep` also applies to the backups that another installation wrote
   /// @param done receives the backup before older ones are deleted
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the backup location or the audit log is inaccessible
   public void backUp(
       String location,
-      EnvironmentVariables variables,
+      @Nullable Path credentials,
       boolean data,
       @Nullable Duration keep,
+      boolean adopt,
       Consumer<ClusterBackupSummary> done)
       throws StorageSystemException, IOException {
 
     var kind = data ? ClusterBackupKind.DATA : ClusterBackupKind.METADATA;
-    try (var place = ClusterBackupLocation.of(location, variables::get);
+
+    var configuration = cluster.target().flatMap(ResolvedStorageSystem::loadedConfiguration);
+    var state = credentials != null ? credentials : configuration.orElseThrow().state();
+    var repository =
+        configuration.stream()
+            .flatMap(all -> all.repositories().stream())
+            .filter(named -> named.name().equals(location))
+            .findFirst()
+            .orElse(RepositorySettings.at(location));
+    try (var place =
+            ClusterBackupLocation.of(
+                repository.address(),
+                RepositorySession.environment(repository, cluster.context().secrets()));
         var retries = cluster.context().progress(ProgressActivity.STEPS)) {
       place.reportRetriesTo(retries);
-      place.prepare(cluster.context()::warn);
+      place.prepare(new BackupCatalog(state, cluster.context()::warn), cluster.context()::warn);
       var expiry = keep == null ? "" : ", and delete those older than " + UnitFormat.format(keep);
       ClusterBackupSummary taken;
       try (var bar = cluster.context().progress(ProgressActivity.STEPS)) {
@@ -62,7 +81,14 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
       done.accept(taken);
       if (keep != null) {
         try (var bar = cluster.context().progress(ProgressActivity.STEPS)) {
-          place.expire(kind, expiryTime(taken.takenAt()).minus(keep), bar);
+          int others = place.expire(kind, expiryTime(taken.takenAt()).minus(keep), adopt, bar);
+          if (others > 0) {
+            cluster
+                .context()
+                .warn(
+                    "%s has %s from another writer, which will not expire; if that one is gone, add --adopt once"
+                        .formatted(place, HumanFormat.count(others, "backup")));
+          }
         }
       }
     }

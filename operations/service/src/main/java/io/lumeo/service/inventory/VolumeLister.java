@@ -9,6 +9,7 @@ import io.lumeo.service.ObservedSystem;
 import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.inventory.InventoryService.InventoryListing;
+import io.lumeo.service.policy.BackupHealthCheck;
 import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
@@ -134,7 +135,13 @@ public final class VolumeLister {
             ref.address(),
             (target, outline) -> {
               var names = withDetails(target, outline, ref.resolve(outline)::equals, true);
-              return fields(target, names, ref.resolve(names), tags);
+              return fields(
+                  target,
+                  names,
+                  new BackupHealthCheck(context)
+                      .withoutVanishedBackups(List.of(ref.resolve(names)), target)
+                      .getFirst(),
+                  tags);
             });
   }
 
@@ -165,7 +172,9 @@ public final class VolumeLister {
                   ? List.of()
                   : List.of(
                       new SystemVolumes(
-                          names, volumes, counts(target, names.inventory(), volumes, exact)));
+                          names,
+                          new BackupHealthCheck(context).withoutVanishedBackups(volumes, target),
+                          counts(target, names.inventory(), volumes, exact)));
             });
   }
 

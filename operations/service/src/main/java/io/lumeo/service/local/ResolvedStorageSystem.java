@@ -189,4 +189,9 @@ public record ResolvedStorageSystem(
       return query.run(reader, names);
     }
   }
+
+  @Override
+  public Optional<Path> stateDirectory() {
+    return Optional.of(loadedConfiguration.map(Configuration::state).orElse(state));
+  }
 }

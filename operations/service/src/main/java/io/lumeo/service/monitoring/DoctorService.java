@@ -12,8 +12,10 @@ import io.lumeo.reports.doctor.HealthCheckReport;
 import io.lumeo.reports.doctor.HealthChecker;
 import io.lumeo.service.ObservedSystem;
 import io.lumeo.service.ServiceContext;
+import io.lumeo.service.policy.BackupHealthCheck;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.health.HealthCheckResult;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -99,11 +101,16 @@ public record DoctorService(ServiceContext context) {
     var ineffective =
         configuration.map(it -> IneffectiveSetting.in(it, List.of(inventory))).orElse(List.of());
     var rules = configuration.map(OnDemandMonitoring::rules).orElse(BuiltInAlertRules.defaults());
+    var problems = new ArrayList<>(diagnosis.problems());
+    if (configuration.isPresent()) {
+      problems.addAll(new BackupHealthCheck(context).examine(configuration.get(), inventory));
+    }
     return withGrowthRules(
         configuration,
         inventory,
         HealthChecker.check(
-            IneffectiveSetting.addTo(diagnosis, ineffective),
+            IneffectiveSetting.addTo(
+                new HealthCheckResult(inventory, problems, diagnosis.exemptions()), ineffective),
             host.advisor(inventory, options),
             rules));
   }

@@ -114,6 +114,24 @@ class BackupMountIT {
         .contains("--partition: 1 (8 MiB), 2 (8 MiB)");
   }
 
+  @Test
+  void aDirectoryIsRestoredWithoutOverwritingOrFollowingLinks() throws IOException {
+    ExternalTool.named("debugfs")
+        .run("-w", "-R", "symlink escape /etc", fileSystem)
+        .expectSuccess();
+    rig.write(0, Files.readAllBytes(fileSystem));
+    rig.ok("backup create v REPO");
+    var target = Files.createDirectory(directory.resolve("target"));
+    var command = "backup restore REPO v@latest %s --file ".formatted(target);
+
+    rig.ok(command + "/sub");
+
+    assertThat(target.resolve("sub/deleted")).hasContent("sub/deleted");
+    assertThat(rig.lumeo(command + "/sub").stderr()).contains("already exists");
+    assertThat(rig.lumeo(command + "/escape/passwd").stderr()).contains("symbolic link");
+    assertThat(target.toFile().list()).containsExactly("sub");
+  }
+
   private ExternalTool.Background mount(String command) {
     var mount = rig.start(command);
     return mount.await(() -> mount.output().contains("is mounted"));

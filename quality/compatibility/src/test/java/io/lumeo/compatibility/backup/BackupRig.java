@@ -12,12 +12,14 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import org.awaitility.Awaitility;
 
 /// A real pool with the volume `v`, a repository, and both programs that use it.
 final class BackupRig {
@@ -48,6 +50,22 @@ final class BackupRig {
 
   String ok(String line) {
     return lumeo(line).expectSuccess().stdout();
+  }
+
+  /// Runs a policy in a later second than its last run, since the second identifies a run.
+  ExternalTool.Result runPolicy(String arguments) {
+    long second = Instant.now().getEpochSecond();
+    Awaitility.await().until(() -> Instant.now().getEpochSecond() > second);
+    return lumeo("policy run " + arguments).expectSuccess();
+  }
+
+  List<String> backupIds() {
+    return ok("backup list REPO").lines().skip(1).map(line -> line.split(" +", 3)[1]).toList();
+  }
+
+  /// Whether the list of volumes shows a backup.
+  boolean isBackedUp() {
+    return ok("volume list -o json").contains("lumeo.backup=");
   }
 
   /// Starts a command in a process of its own.

@@ -7,6 +7,8 @@ import io.lumeo.cluster.backup.MasterBackupContents;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.copies.backup.BackupCatalog;
+import io.lumeo.service.config.PoolConfigFiles;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.RepositoryPaths;
 import java.io.IOException;
@@ -30,9 +32,13 @@ class BackupScriptsIT {
   void oldArchivesExpireAfterANewBackupAndABucketErrorIsAFailure()
       throws IOException, InterruptedException {
     var repository = directory.resolve("metadata").toString();
-    var expired = archive(repository, 31);
-    var kept = archive(repository, 28);
+    String expired;
+    String kept;
     try (var cluster = InProcessCluster.start(directory.resolve("c"), 1, 0, 0)) {
+      var catalog =
+          new BackupCatalog(PoolConfigFiles.readOfCluster(cluster.directory()).state(), _ -> {});
+      expired = archive(repository, catalog, 31);
+      kept = archive(repository, catalog, 28);
       Files.writeString(cluster.directory().resolve("backup-password"), "secret\n");
       Files.writeString(
           cluster.directory().resolve("s3.env"),
@@ -55,7 +61,8 @@ class BackupScriptsIT {
   }
 
   /// Returns its name.
-  private static String archive(String repository, int daysOld) throws IOException {
+  private static String archive(String repository, BackupCatalog catalog, int daysOld)
+      throws IOException {
     var description =
         new MasterBackupContents.BackupDescriptor(
             "cluster", Instant.now().minus(Duration.ofDays(daysOld)), List.of());
@@ -63,7 +70,7 @@ class BackupScriptsIT {
         ClusterBackupLocation.of(
             repository,
             name -> Optional.of("secret").filter(_ -> name.equals("RESTIC_PASSWORD")))) {
-      location.prepare(_ -> {});
+      location.prepare(catalog, _ -> {});
       var path =
           location
               .write(

@@ -110,7 +110,10 @@ public final class BackupCatalog {
       return verification != null && verification.damaged();
     }
 
-    private Contents withNewWriter() {
+    /// Becomes a new writer, which shares the backups so far with the old one.
+    private Contents fork() {
+      inherited.addAll(owned.keySet());
+      owned.clear();
       return JsonRecordMapper.with(this, "writer", randomId());
     }
 
@@ -149,9 +152,8 @@ public final class BackupCatalog {
           && !StateFingerprint.of(directory).isCopyOf(contents.fingerprint)) {
         return contents;
       }
-      contents.inherited.addAll(contents.owned.keySet());
-      contents.owned.clear();
-      return contents.withNewWriter();
+
+      return contents.fork();
     } catch (InvalidJsonException e) {
       warnings.accept(
           "ignoring the damaged file %s: %s".formatted(directory.resolve(FILE), e.getMessage()));
@@ -216,7 +218,7 @@ public final class BackupCatalog {
           boolean hasTwin =
               present.stream()
                   .anyMatch(other -> other.writer().equals(before.writer) && !before.knows(other));
-          var contents = hasTwin ? before.withNewWriter() : before;
+          var contents = hasTwin ? before.fork() : before;
           predecessors.forEach(contents::follow);
           contents.counters.merge(contents.writer, 1L, Long::sum);
           if (!contents.owned.containsValue(subject)) {

@@ -1,6 +1,7 @@
 package io.lumeo.copies.objects;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.DurableFiles;
 import io.lumeo.copies.objects.ObjectStore.ObjectSummary;
 import io.lumeo.storage.IoExceptionMapper;
@@ -19,6 +20,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.FileVisitOption;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
@@ -84,6 +86,7 @@ record DirectoryObjectStore(Path root, RateLimiter limiter, CacheDirectory cache
               .transferTo(Channels.newOutputStream(channel));
           channel.force(true);
         }
+        keepOwner(staged);
         Files.move(staged, file, StandardCopyOption.ATOMIC_MOVE);
       } finally {
         Files.deleteIfExists(staged);
@@ -223,6 +226,16 @@ record DirectoryObjectStore(Path root, RateLimiter limiter, CacheDirectory cache
             && root.toFile().getUsableSpace() <= neededBytes);
   }
 
+  /// A server that owns the repository must be able to read what root's commands write.
+  private void keepOwner(Path created) throws IOException {
+    if (TrustedDirectory.callerIsRoot()
+        && !Files.getOwner(root).equals(Files.getOwner(created, LinkOption.NOFOLLOW_LINKS))) {
+      try (var parent = TrustedDirectory.openParentOf(created)) {
+        parent.chownToOwner(String.valueOf(created.getFileName()));
+      }
+    }
+  }
+
   private void createDirectory(Path directory) throws IOException {
     if (Files.isDirectory(directory)) {
       return;
@@ -234,6 +247,7 @@ record DirectoryObjectStore(Path root, RateLimiter limiter, CacheDirectory cache
       Files.createDirectory(
           directory,
           PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+      keepOwner(directory);
     } catch (FileAlreadyExistsException _) {
       // Another writer has created it, but may not have synced it yet.
     } catch (NoSuchFileException _) {

@@ -19,6 +19,7 @@ import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.SeededTest;
 import java.lang.foreign.MemorySegment;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -270,5 +271,24 @@ class VolumeBackupTest {
           .as(backup.getKey())
           .isEqualTo(backup.getValue());
     }
+  }
+
+  @Test
+  void latestFollowsTheSequenceAndNeverAWrongClock() throws Exception {
+    var monday = it.backUp(it.snapshot("monday")).backup();
+    var tuesday = it.backUp(it.snapshot("tuesday")).backup();
+    var misdated =
+        JsonRecordMapper.with(
+            monday, Map.of("sequence", 1L, "takenAt", monday.takenAt().plus(Duration.ofDays(365))));
+    var newer = JsonRecordMapper.with(tuesday, "sequence", 2L);
+
+    assertThat(
+            new BackupListing("it", List.of(newer, misdated), Map.of(), newer.takenAt())
+                .find("home@latest"))
+        .isEqualTo(newer);
+    assertThatThrownBy(() ->
+            VolumeBackup.timeline(List.of(newer, misdated))
+                .newestBefore(newer.takenAt(), newer.takenAt(), VolumeBackup::name))
+        .hasMessageContaining("home@monday is dated in the future");
   }
 }

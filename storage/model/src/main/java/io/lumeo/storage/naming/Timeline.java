@@ -84,6 +84,15 @@ public final class Timeline<T> {
     return oldestFirst;
   }
 
+  /// The newest item, if an older one has a later date. Rules that go by date would discard it
+  /// first.
+  public Optional<T> misdatedNewest() {
+    return oldestFirst.reversed().stream()
+        .findFirst()
+        .filter(
+            newest -> oldestFirst.stream().map(dateOf).anyMatch(dateOf.apply(newest)::isBefore));
+  }
+
   /// The newest item that is not dated in the future. Use it where an older item is the safe
   /// answer, as in an alert about age.
   public Optional<T> newestPlausible(Instant now) {

@@ -3,12 +3,9 @@ package io.lumeo.storage.plan;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.block.TrustedDirectory;
-import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.Channels;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 
 /// Writes files in a state directory that root's commands share with an unprivileged server. That
 /// user's links are not followed, and directories that root creates there get that user as owner.
@@ -40,17 +37,11 @@ public final class StateFileWriter {
   /// @throws IOException if the directory is untrusted or the file cannot be written
   public static void writePrivate(Path file, byte[] content) throws IOException {
     var name = String.valueOf(file.getFileName());
-    var scratch = name + ".new";
+    var scratch = name + ".next";
     try (var directory =
-            TrustedDirectory.openOrCreateForOwner(file.toAbsolutePath().resolveSibling(""));
-        var _ = (Closeable) () -> directory.delete(scratch)) {
-      directory.delete(scratch);
-      try (var pinned = directory.createPinned(scratch)) {
-        Files.write(pinned.path(), content, StandardOpenOption.WRITE, StandardOpenOption.SYNC);
-        if (TrustedDirectory.callerIsRoot()) {
-          Files.setOwner(pinned.path(), directory.owner());
-        }
-      }
+        TrustedDirectory.openOrCreateForOwner(file.toAbsolutePath().resolveSibling(""))) {
+      directory.write(scratch, content, TrustedDirectory.PRIVATE);
+      directory.chownToOwner(scratch);
       directory.rename(scratch, name);
       directory.flush();
     }

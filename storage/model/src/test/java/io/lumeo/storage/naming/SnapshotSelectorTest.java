@@ -53,7 +53,7 @@ class SnapshotSelectorTest {
 
     assertThat(selector.select("photos@latest").name()).isEqualTo("monday");
     assertThatThrownBy(() -> selector.select("photos@yesterday"))
-        .hasMessageContaining("dated before an older snapshot");
+        .hasMessageContaining("dated before an older one");
   }
 
   @Test

@@ -1,0 +1,242 @@
+package io.lumeo.service.policy;
+
+import io.lumeo.agent.ProblemStore;
+import io.lumeo.agent.backup.LastBackupRecorder;
+import io.lumeo.agent.backup.UnownedBackups;
+import io.lumeo.agent.backup.UnownedCopies;
+import io.lumeo.agent.runs.BackupScheduler;
+import io.lumeo.agent.runs.ResolvedPolicy;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.settings.BackupSettings;
+import io.lumeo.copies.backup.BackupCatalog;
+import io.lumeo.copies.backup.VolumeBackup;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.ObservedSystem;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.VolumeTags;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/// Checks that a system's backups are still where its volumes say, and that its policies can make
+/// more. It changes nothing, and does not wait for a destination that hangs.
+public record BackupHealthCheck(ServiceContext context) {
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration LISTING_TIMEOUT = Duration.ofSeconds(3);
+
+  /// Finds the problems of all destinations of a system's policies, concurrently.
+  ///
+  /// @throws StorageSystemException if the thread is interrupted
+  public List<Problem> examine(Configuration configuration, Inventory inventory)
+      throws StorageSystemException {
+    var checks = new LinkedHashMap<Destination, Future<List<Problem>>>();
+    for (var policy : configuration.policies()) {
+      var volumes =
+          policy.enabled()
+              ? ResolvedPolicy.of(policy).volumes(inventory.system(), inventory)
+              : List.<Volume>of();
+      if (volumes.isEmpty()) {
+        continue;
+      }
+      var destinations = new PolicyDestinations(context, configuration, ResolvedPolicy.of(policy));
+      for (var settings : policy.backups()) {
+        var at =
+            new Destination(
+                inventory.system(), policy.id(), settings.name(), ProblemCode.BACKUP_FAILED);
+        checks.put(at, start(() -> examineRepository(at, destinations, settings, volumes)));
+      }
+      for (var settings : policy.copies()) {
+        var at =
+            new Destination(
+                inventory.system(), policy.id(), settings.to(), ProblemCode.COPY_FAILED);
+        checks.put(
+            at,
+            start(() ->
+                destinations
+                    .unownedCopies(settings)
+                    .flatMap(UnownedCopies::warning)
+                    .map(text -> at.problem(at.failure, text))
+                    .stream()
+                    .toList()));
+      }
+    }
+    var problems = new ArrayList<Problem>();
+    for (var check : checks.entrySet()) {
+      var at = check.getKey();
+      problems.addAll(
+          await(check.getValue(), TIMEOUT, reason -> List.of(at.problem(at.failure, reason))));
+    }
+    return problems.isEmpty() && !checks.isEmpty()
+        ? agentProblems(configuration, inventory.system())
+        : problems;
+  }
+
+  /// The agent may lack permissions or variables that this process has.
+  private List<Problem> agentProblems(Configuration configuration, String host)
+      throws StorageSystemException {
+    var problems = new ArrayList<Problem>();
+    try {
+      var open =
+          context.hasAgent(configuration)
+              ? context.withState(
+                  configuration,
+                  "problems",
+                  state -> state.map(ProblemStore::read).orElse(List.of()))
+              : List.<Problem>of();
+      for (var policy : configuration.policies()) {
+        for (var settings : policy.backups()) {
+          var at = new Destination(host, policy.id(), settings.name(), ProblemCode.BACKUP_FAILED);
+          open.stream()
+              .filter(one ->
+                  one.code() == at.failure
+                      && one.argument("host").equals(host)
+                      && BackupScheduler.problemSubjects(settings).contains(one.subject()))
+              .limit(1)
+              .forEach(one ->
+                  problems.add(
+                      at.problem(at.failure, "the agent's last attempt failed: " + one.detail())));
+        }
+      }
+    } catch (IOException e) {
+      context.warn("cannot read the agent's problems: " + e.getMessage());
+    }
+    return problems;
+  }
+
+  /// Returns the volumes without the tags of backups that have
+  /// [vanished][LastBackupRecorder#hasVanished].
+  ///
+  /// @throws StorageSystemException if the thread is interrupted
+  public List<Volume> withoutVanishedBackups(List<Volume> volumes, ObservedSystem system)
+      throws StorageSystemException {
+    var state = system.stateDirectory().orElse(null);
+    if (state == null
+        || volumes.stream().allMatch(volume -> VolumeTags.lastBackupIn(volume.tags()).isEmpty())) {
+      return volumes;
+    }
+    var vanished =
+        await(
+            start(() ->
+                new BackupCatalog(state, context::warn)
+                    .read().lastBackups().stream()
+                        .filter(LastBackupRecorder::hasVanished)
+                        .collect(Collectors.groupingBy(BackupCatalog.LastBackup::volume))),
+            LISTING_TIMEOUT,
+            reason -> {
+              context.warn("cannot check that the backups still exist: " + reason);
+              return Map.<String, List<BackupCatalog.LastBackup>>of();
+            });
+    return volumes.stream()
+        .map(volume -> {
+          var tags = new TreeSet<>(volume.tags());
+          vanished
+              .getOrDefault(volume.uuid(), List.of())
+              .forEach(
+                  last -> tags.remove(VolumeTags.lastBackup(last.destination(), last.takenAt())));
+          return volume.withTags(tags);
+        })
+        .toList();
+  }
+
+  /// @param failure the code to report if it is unusable
+  private record Destination(String host, String policy, String name, ProblemCode failure) {
+    Problem problem(ProblemCode code, String detail) {
+      return Problem.of(
+              code, "policy " + policy, detail, RemedyAction.SHOW_POLICY.of(policy).readOnly())
+          .withArguments(Map.of("host", host, "policy", policy, "target", name));
+    }
+  }
+
+  private List<Problem> examineRepository(
+      Destination at,
+      PolicyDestinations destinations,
+      BackupSettings settings,
+      List<Volume> volumes)
+      throws StorageSystemException {
+    try (var session = destinations.open(settings)) {
+      if (session.catalog().requireExpected(session.store()).isEmpty()) {
+        return List.of(
+            at.problem(
+                at.failure,
+                "%s has no backup repository; check the address and that its disk is mounted"
+                    .formatted(session.store().name())));
+      }
+      try {
+        session.password();
+      } catch (StorageSystemException.InvalidArgument _) {
+        return List.of(); // only the agent has the password in its environment
+      }
+      var listing = session.list();
+      var catalog = session.catalog().read();
+      var problems = new ArrayList<Problem>();
+      UnownedBackups.find(at.policy, settings, volumes, listing, catalog)
+          .warning()
+          .ifPresent(text -> problems.add(at.problem(ProblemCode.BACKUP_OTHER_WRITER, text)));
+      var histories =
+          listing.filter(backup -> settings.id().equals(backup.policy())).backups().stream()
+              .collect(Collectors.groupingBy(VolumeBackup::history));
+      for (var volume : volumes) {
+        var backups = histories.getOrDefault(VolumeBackup.historyOf(volume), List.of());
+        backups.stream()
+            .filter(backup -> catalog.isDamaged(backup.id()))
+            .forEach(backup ->
+                problems.add(
+                    at.problem(
+                        ProblemCode.BACKUP_VERIFICATION_FAILED,
+                        "backup %s (%s) is damaged; create it again, or forget it"
+                            .formatted(backup.name(), backup.shortId()))));
+        VolumeTags.lastBackupIn(volume.tags(), settings.id())
+            .filter(shown -> backups.stream().allMatch(backup -> backup.takenAt().isBefore(shown)))
+            .ifPresent(shown ->
+                problems.add(
+                    at.problem(
+                        at.failure,
+                        "the last backup of %s, from %s, is no longer in %s; run the policy again"
+                            .formatted(volume.name(), shown, listing.repository()))));
+      }
+      return problems;
+    }
+  }
+
+  private static <T> Future<T> start(Callable<T> check) {
+    var task = new FutureTask<>(check);
+    Thread.ofPlatform().daemon().name("backup check").start(task);
+    return task;
+  }
+
+  private static <T> T await(Future<T> check, Duration timeout, Function<String, T> onFailure)
+      throws StorageSystemException {
+    try {
+      return check.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (ExecutionException e) {
+      return onFailure.apply(String.valueOf(Objects.requireNonNull(e.getCause()).getMessage()));
+    } catch (TimeoutException _) {
+      return onFailure.apply(
+          "the destination did not answer within " + HumanFormat.duration(timeout));
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new StorageSystemException.Cancelled("the check of the backups was interrupted");
+    } finally {
+      check.cancel(true);
+    }
+  }
+}

@@ -1,0 +1,137 @@
+package io.lumeo.compatibility.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.testing.ExternalTool;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Random;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Copies and moves a pool, and swaps its backup disk, with the commands of a user.
+@Tag("copies")
+@Tag("agent")
+@Tag("service")
+class BackupOwnershipIT {
+  @TempDir Path directory;
+  private BackupRig rig;
+  private Path disk;
+
+  @BeforeEach
+  void create() throws IOException {
+    disk = Files.createDirectory(directory.resolve("usb"));
+    rig =
+        new BackupRig(
+            directory,
+            disk.resolve("repository").toString(),
+            ExternalTool.find("restic"),
+            4 * BackupRig.MIB);
+    rig.write(0, 4096, new Random(1));
+  }
+
+  /// Compare backrest#247 and harvester#2621.
+  @Test
+  void aCopyOfThePoolDeletesNoneOfTheOriginalsBackups() throws IOException {
+    addPolicy();
+    rig.runPolicy("p");
+    var original = rig.backupIds();
+    var copy = directory.resolve("copy");
+    ExternalTool.named("cp").run("-a", rig.pool, copy).expectSuccess();
+
+    rig.runPolicy("p --dir " + copy);
+    assertThat(rig.runPolicy("p --dir " + copy).stderr()).contains("lumeo policy adopt p");
+
+    assertThat(rig.backupIds()).hasSize(2).containsAll(original);
+    assertThat(rig.lumeo("doctor").stdout()).contains("a second writer");
+    assertThat(rig.lumeo("backup restore usb v@latest --dry-run").stderr())
+        .contains("using backup " + original.getFirst());
+
+    rig.ok("policy adopt p --yes --dir " + copy);
+    rig.runPolicy("p --dir " + copy);
+    assertThat(rig.backupIds()).hasSize(1).doesNotContainAnyElementsOf(original);
+    assertThat(rig.isBackedUp()).isFalse();
+  }
+
+  @Test
+  void aMovedPoolKeepsItsBackupsAndItsPassword() throws IOException {
+    addPolicy();
+    rig.runPolicy("p");
+    rig.variables.put("LUMEO_DIR", Files.move(rig.pool, directory.resolve("moved")).toString());
+
+    assertThat(rig.runPolicy("p").stdout()).contains("incremental from");
+    assertThat(rig.backupIds()).hasSize(1);
+  }
+
+  @Test
+  void aPolicyWithoutItsRepositoryFails() throws IOException {
+    addPolicy();
+    unmount();
+
+    assertThat(rig.lumeo("policy run p").exit()).isNotZero();
+    assertThat(rig.lumeo("doctor").stdout()).contains("is missing");
+    assertThat(rig.lumeo("backup create v ubs").stderr()).contains("no repository is named 'ubs'");
+    assertThat(rig.lumeo("backup repository remove usb").stderr())
+        .contains("used by the policies p");
+    assertThat(disk).isEmptyDirectory();
+  }
+
+  @Test
+  void aMissingOrDifferentDestinationIsNoticed() throws IOException {
+    rig.ok("backup create v REPO");
+    rig.ok("snapshot copy v " + disk.resolve("pool"));
+    assertThat(rig.isBackedUp()).isTrue();
+    unmount();
+
+    assertThat(rig.lumeo("backup create v REPO").stderr()).contains("is missing");
+    assertThat(rig.lumeo("snapshot copy v " + disk.resolve("pool")).stderr())
+        .contains("is missing");
+    assertThat(disk).isEmptyDirectory();
+    assertThat(rig.isBackedUp()).isFalse();
+
+    rig.restic("init");
+    assertThat(rig.lumeo("backup create v REPO").stderr()).contains("is not the repository");
+    rig.ok("backup repository trust REPO");
+    rig.ok("backup create v REPO");
+    assertThat(rig.isBackedUp()).isTrue();
+    rig.ok("backup forget REPO v@latest --yes");
+    assertThat(rig.isBackedUp()).isFalse();
+  }
+
+  @Test
+  void repeatedTransfersOfAVolumeKeepOneSnapshotForEachDestination() {
+    rig.ok("snapshot create v@mine");
+    rig.ok("backup create v@mine REPO");
+    for (int night = 0; night < 3; night++) {
+      assertThat(rig.ok("backup create v REPO")).contains("incremental from");
+      rig.ok("snapshot copy v " + disk.resolve("pool"));
+    }
+
+    assertThat(rig.ok("snapshot list v -o csv").lines().skip(1))
+        .hasSize(3)
+        .anyMatch(line -> line.contains("mine"));
+    assertThat(rig.backupIds()).hasSize(4);
+  }
+
+  private void addPolicy() throws IOException {
+    rig.ok("backup repository add usb REPO");
+    rig.variables.remove("RESTIC_PASSWORD");
+    Files.writeString(
+        rig.pool.resolve("conf.d/p.yaml"),
+        """
+        policies:
+          - id: p
+            volumes: [{name: v}]
+            schedule: "@daily"
+            backups: [{name: usb, retention: {last: 1, minKeep: 1, daily: 0, weekly: 0, monthly: 0}}]
+        """);
+  }
+
+  private void unmount() throws IOException {
+    Files.move(disk, directory.resolve("unmounted"));
+    Files.createDirectory(disk);
+  }
+}
