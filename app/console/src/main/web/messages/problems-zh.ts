@@ -44,6 +44,8 @@ export const problemsZh: Record<string, string> = {
   'snapshot-full.meaning': '达到 100 % 时快照会失效，内容丢失；源卷不受影响。',
   'file-system-full.title': '{host} 上的文件系统 {mountpoint} 只剩 {value}',
   'file-system-full.meaning': '即使下层存储池还有空间，向那里写入的程序也会失败。',
+  'pool-data-damaged.title': '{host} 上存储池 {object} 中的数据已损坏',
+  'pool-data-damaged.meaning': '磁盘返回错误，或返回的数据与备份不同。修复或接受损坏之前，受影响的卷和快照不能备份、复制、克隆或用于回滚。',
   'mount-failed.title': '已挂载的文件系统发生故障：{host} 上的 {object}',
   'mount-failed.meaning': '重新挂载之前，使用该文件系统的程序会遇到 I/O 错误。',
   'mount-waiting.title': '已挂载的文件系统正在等待其服务器：{host} 上的 {object}',

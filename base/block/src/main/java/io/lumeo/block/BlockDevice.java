@@ -45,6 +45,15 @@ public interface BlockDevice extends Closeable {
   /// @throws IOException if the range is outside the device or cannot be read
   void read(long offset, MemorySegment target) throws IOException;
 
+  /// Like [#read], but from the medium itself: a cache may still have data that the medium has
+  /// lost.
+  ///
+  /// @throws StorageException if the range is outside the device, or the device is unusable
+  /// @throws IOException of another type if the medium cannot be read there
+  default void readUncached(long offset, MemorySegment target) throws IOException {
+    read(offset, target);
+  }
+
   /// Writes all of `source` at `offset`.
   ///
   /// @throws StorageException.ReadOnly if the device is read-only

@@ -272,6 +272,27 @@ public final class FileDevice implements BlockDevice {
     }
   }
 
+  /// Uses direct I/O, which leaves the page cache as it is, if the file system supports that.
+  @Override
+  public void readUncached(long offset, MemorySegment target) throws IOException {
+    checkRange(offset, target.byteSize());
+    long start = alignDown(offset);
+    long end = offset + target.byteSize();
+    try (var arena = Arena.ofConfined()) {
+      var aligned = arena.allocate(alignUp(end) - start, DEVICE_ALIGNMENT_BYTES);
+      long count = descriptor.readDirect(aligned, start);
+      if (count == -Errno.EINVAL) {
+        read(offset, target);
+      } else if (count < 0) {
+        throw failure("read", offset, target.byteSize(), count);
+      } else if (start + count < end) {
+        throw unexpectedEof(start + count);
+      } else {
+        target.copyFrom(aligned.asSlice(offset - start, target.byteSize()));
+      }
+    }
+  }
+
   @Override
   public boolean tryRead(long offset, MemorySegment target) throws IOException {
     checkRange(offset, target.byteSize());

@@ -145,6 +145,29 @@ class NativeFileHandle {
     }
   }
 
+  /// Reads with `O_DIRECT`, through a temporary descriptor; `-EINVAL` if that is unsupported.
+  long readDirect(MemorySegment target, long offset) throws StorageException.Failed {
+    try {
+      int direct =
+          begin()
+              ? LinuxSyscalls.open(
+                  procPath().toString(), LinuxSyscalls.O_DIRECT | LinuxSyscalls.O_CLOEXEC, 0)
+              : -Errno.EBADF;
+      if (direct == -Errno.EINVAL) {
+        return direct;
+      }
+      if (direct < 0) {
+        throw new StorageException.Failed(
+            "cannot open %s for direct I/O: %s".formatted(path, Errno.describe(-direct)));
+      }
+      long count = LinuxSyscalls.pread(direct, target, offset);
+      LinuxSyscalls.close(direct);
+      return count;
+    } finally {
+      end();
+    }
+  }
+
   long readNoWait(MemorySegment target, long offset) {
     try {
       return begin() ? LinuxSyscalls.preadNoWait(fd, target, offset) : -Errno.EBADF;

@@ -248,4 +248,16 @@ class FileDeviceTest extends BlockDeviceContract {
     }
     return seen;
   }
+
+  @Test
+  void uncachedReadSeesUnflushedWritesAtAnyAlignment(@TempDir Path scratch) throws IOException {
+    try (var file = FileDevice.create(scratch.resolve("uncached"), 4098)) {
+      file.write(4095, MemorySegment.ofArray(new byte[] {1, 2, 3}));
+      var bytes = new byte[3];
+
+      file.readUncached(4095, MemorySegment.ofArray(bytes));
+
+      assertThat(bytes).containsExactly(1, 2, 3);
+    }
+  }
 }

@@ -84,6 +84,7 @@ public enum ProblemCode {
   TOOL_WARNING(WARNING),
   MOUNT_FAILED(CRITICAL),
   MOUNT_WAITING(WARNING),
+  POOL_DATA_DAMAGED(CRITICAL),
   SETTING_INEFFECTIVE(WARNING),
 
   // Alerts on systems with several nodes.

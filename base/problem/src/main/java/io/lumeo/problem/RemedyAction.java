@@ -27,6 +27,8 @@ public enum RemedyAction {
   CLEAR_NEEDS_CHECK,
   DUMP_POOL,
   REPAIR_POOL,
+  SCRUB_POOL("name"),
+  REPAIR_POOL_DATA("name"),
   RESTORE_POOL,
   EXTEND_POOL_DATA("name", "size"),
   EXTEND_POOL_METADATA("name", "size"),

@@ -31,7 +31,7 @@ record CephPlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
 
   void plan(Change change) throws StorageSystemException {
     VolumeOption.checkNone(change);
-    builder.checkNoIncompleteCopy(change);
+    builder.checkContent(change);
     var creation = new RbdCreationPlanner(builder, probe);
     var sizes = new RbdResizePlanner(builder, probe);
     var trash = new TrashPlanner<>(builder);

@@ -31,6 +31,7 @@ import io.lumeo.lvm.plan.LvmPlanner;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.lvm.report.LvmWarning;
 import io.lumeo.lvm.report.VolumeGroupRow;
+import io.lumeo.lvm.transfer.DeviceChecksumReader;
 import io.lumeo.lvm.transfer.MappingDeviceTracker;
 import io.lumeo.lvm.transfer.MetadataSnapshotManager;
 import io.lumeo.lvm.transfer.SnapshotSpaceReader;
@@ -43,6 +44,8 @@ import io.lumeo.storage.StorageSystemException.NotFound;
 import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.StorageSystemException.StalePlan;
 import io.lumeo.storage.UsageSample;
+import io.lumeo.storage.content.DataChecksums;
+import io.lumeo.storage.content.MappedRange;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
@@ -71,6 +74,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -301,6 +305,26 @@ public final class LvmStorageSystem implements StorageSystem {
   public List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageSystemException {
     var thin = new ThinDeltaReader(host, metadataSnapshots, mappingDevices);
     return withActivePool(snapshot, context -> thin.inherited(context, snapshot));
+  }
+
+  @Override
+  public void mappings(String volume, VolumeRange range, Consumer<MappedRange> visitor)
+      throws StorageSystemException {
+    var thin = new ThinDeltaReader(host, metadataSnapshots, mappingDevices);
+    withActivePool(
+        volume,
+        context -> {
+          thin.mappings(context, volume, range, visitor);
+          return true;
+        });
+  }
+
+  @Override
+  public List<String> checksums(String volume, List<VolumeRange> ranges, int unitBytes)
+      throws StorageSystemException {
+    try (var channel = open(volume, ranges, false)) {
+      return DeviceChecksumReader.read(channel, DataChecksums.units(ranges, unitBytes));
+    }
   }
 
   @Override

@@ -176,6 +176,8 @@ final class PoolInventoryMapper {
             StorageCapability.EXTEND_METADATA,
             StorageCapability.QUOTA,
             StorageCapability.EXTERNAL_ORIGIN,
+            StorageCapability.SCRUB,
+            StorageCapability.REPAIR_DATA,
             StorageCapability.AUTO_EXTEND);
     if (state.pool().options().discard() != DiscardMode.IGNORE) {
       supported.add(StorageCapability.TRIM);

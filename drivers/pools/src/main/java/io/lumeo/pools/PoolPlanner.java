@@ -61,7 +61,7 @@ final class PoolPlanner {
       PoolChangeValidator.requireWritable(pool);
     }
     VolumeOption.checkNone(change);
-    builder.checkNoIncompleteCopy(change);
+    builder.checkContent(change);
     var trash = new TrashPlanner<>(builder);
     return switch (change) {
       case CreateVolume c -> createVolume(c);

@@ -16,6 +16,9 @@ import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.VolumeIoCounters;
 import io.lumeo.storage.content.BlockDeviceRangeChannel;
 import io.lumeo.storage.content.CloneBasedInspector;
+import io.lumeo.storage.content.DataChecksums;
+import io.lumeo.storage.content.DataRepair;
+import io.lumeo.storage.content.MappedRange;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
@@ -33,9 +36,11 @@ import io.lumeo.storage.plan.PlanJournalEntry;
 import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.PoolLockManager;
 import io.lumeo.storage.plan.UnfinishedPlan;
+import io.lumeo.thin.ThinDevice;
 import io.lumeo.thin.volume.ThinVolume;
 import java.io.Closeable;
 import java.io.IOException;
+import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -44,6 +49,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -57,6 +63,9 @@ import org.jspecify.annotations.Nullable;
 public final class PoolStorageSystem implements StorageSystem {
   /// Bounds the size of a server's response. Further ranges are verified instead of skipped.
   private static final int MAX_UNMODIFIED_EXTENTS = 1 << 18;
+
+  /// Bounds the time for which a scan of mappings delays a volume's first writes.
+  private static final int MAPPINGS_PER_STEP = 4096;
 
   private final String name;
   private final PlanJournal<PoolPlanStep> journal;
@@ -280,6 +289,70 @@ public final class PoolStorageSystem implements StorageSystem {
     } catch (IOException e) {
       throw IoExceptionMapper.map("open a volume of " + name, e);
     }
+  }
+
+  @Override
+  public void mappings(String volume, VolumeRange range, Consumer<MappedRange> visitor)
+      throws StorageSystemException {
+    withDevice(
+        volume,
+        "list the mappings of",
+        device -> {
+          var step = new ArrayList<MappedRange>();
+          for (long at = range.offset(); ; at = step.getLast().end()) {
+            step.clear();
+            device.mappings(
+                at,
+                range.end(),
+                (offset, dataOffset) -> {
+                  step.add(new MappedRange(offset, device.preferredBlockBytes(), dataOffset));
+                  return step.size() < MAPPINGS_PER_STEP;
+                });
+            step.forEach(visitor);
+            if (step.size() < MAPPINGS_PER_STEP) {
+              return true;
+            }
+          }
+        });
+  }
+
+  @Override
+  public List<String> checksums(String volume, List<VolumeRange> ranges, int unitBytes)
+      throws StorageSystemException {
+    return withDevice(volume, "read", device -> DataChecksums.read(device, ranges, unitBytes));
+  }
+
+  @Override
+  public boolean repair(String volume, DataRepair repair) throws StorageSystemException {
+    var good = MemorySegment.ofArray(repair.data());
+    ThinDevice.DamageCheck check =
+        (data, offset) -> {
+          var range = List.of(new VolumeRange(offset, good.byteSize()));
+          return DataChecksums.fingerprint(
+                  DataChecksums.read(data, range, BlockDevice.SECTOR_BYTES))
+              .equals(repair.damaged());
+        };
+    return withDevice(
+        volume,
+        "repair",
+        device -> device.repair(repair.offset(), good, repair.evenIfWritten(), check));
+  }
+
+  @FunctionalInterface
+  private interface DeviceTask<T> {
+    T run(ThinDevice device) throws IOException;
+  }
+
+  private <T> T withDevice(String uuid, String verb, DeviceTask<T> work)
+      throws StorageSystemException {
+    return withPool(pool -> {
+      var volume = PoolChangeValidator.requireVolume(readState(pool), uuid);
+      try (var device = pool.volumes().open(volume.id())) {
+        return work.run(device);
+      } catch (IOException e) {
+        throw IoExceptionMapper.map("%s '%s'".formatted(verb, volume.name()), e);
+      }
+    });
   }
 
   private PoolState readState() throws StorageSystemException {

@@ -2,6 +2,7 @@ package io.lumeo.thin;
 
 import java.util.Arrays;
 import java.util.concurrent.locks.StampedLock;
+import java.util.function.IntPredicate;
 
 /// Striped locks that keep mappings stable during I/O. All virtual blocks of a pool share a fixed
 /// number of stripes.
@@ -38,23 +39,27 @@ final class StripedBlockLocks {
   WriteGuard lockDevices(Iterable<ThinDeviceId> devices) {
     boolean[] windows = new boolean[WINDOWS];
     devices.forEach(device -> windows[window(device) / WINDOW] = true);
-    return new WriteGuard(windows);
+    return new WriteGuard(stripe -> windows[stripe / WINDOW]);
   }
 
   /// Blocks all I/O to the pool.
   WriteGuard lockAll() {
-    boolean[] windows = new boolean[WINDOWS];
-    Arrays.fill(windows, true);
-    return new WriteGuard(windows);
+    return new WriteGuard(_ -> true);
+  }
+
+  /// Blocks I/O to one virtual block of every device. Devices share a data block only at the same
+  /// virtual block.
+  WriteGuard lockBlock(long virtualBlock) {
+    return new WriteGuard(stripe -> stripe % WINDOW == virtualBlock % WINDOW);
   }
 
   /// A set of write-locked stripes. Any thread may release it.
   final class WriteGuard implements AutoCloseable {
     private final long[] stamps = new long[locks.length];
 
-    private WriteGuard(boolean[] windows) {
+    private WriteGuard(IntPredicate isWanted) {
       for (int i = 0; i < locks.length; i++) {
-        if (windows[i / WINDOW]) {
+        if (isWanted.test(i)) {
           stamps[i] = locks[i].writeLock();
         }
       }

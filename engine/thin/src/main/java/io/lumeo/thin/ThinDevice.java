@@ -83,17 +83,27 @@ public final class ThinDevice implements BlockDevice {
   public void read(long offset, MemorySegment target) throws IOException {
     checkRange(offset, target.byteSize());
     if (grid.isInOneBlock(offset, target.byteSize())) {
-      readPiece(offset, target);
+      readPiece(offset, target, true);
       return;
     }
+    readPieces(offset, target, true);
+  }
+
+  @Override
+  public void readUncached(long offset, MemorySegment target) throws IOException {
+    checkRange(offset, target.byteSize());
+    readPieces(offset, target, false);
+  }
+
+  private void readPieces(long offset, MemorySegment target, boolean cached) throws IOException {
     for (long done = 0; done < target.byteSize(); ) {
       long length = grid.lengthInFirstBlock(offset + done, target.byteSize() - done);
-      readPiece(offset + done, target.asSlice(done, length));
+      readPiece(offset + done, target.asSlice(done, length), cached);
       done += length;
     }
   }
 
-  private void readPiece(long offset, MemorySegment target) throws IOException {
+  private void readPiece(long offset, MemorySegment target, boolean cached) throws IOException {
     long virtualBlock = grid.block(offset);
     var stripe = stripe(virtualBlock);
     long stamp = stripe.readLock();
@@ -103,8 +113,10 @@ public final class ThinDevice implements BlockDevice {
       long mapping = metadata.lookup(state, virtualBlock);
       if (mapping == BlockMapping.HOLE) {
         content.readHole(offset, target);
-      } else {
+      } else if (cached) {
         data.read(dataOffset(mapping, virtualBlock, offset), target);
+      } else {
+        data.readUncached(dataOffset(mapping, virtualBlock, offset), target);
       }
     } finally {
       stripe.unlockRead(stamp);
@@ -628,7 +640,76 @@ public final class ThinDevice implements BlockDevice {
     }
   }
 
+  // Repair
+
+  /// Decides whether a range still has the damage that is to be repaired.
+  @FunctionalInterface
+  public interface DamageCheck {
+    /// Examines the range, which is at `dataOffset` of the pool's data device.
+    ///
+    /// @throws IOException to abort the repair
+    boolean isDamaged(BlockDevice data, long dataOffset) throws IOException;
+  }
+
+  /// Rewrites part of one data block in place, for all devices that share it. Works through a
+  /// read-only handle, and needs no free space. Durable on return.
+  ///
+  /// The check and the write are atomic with respect to all I/O on the block. No metadata changes,
+  /// so a crash leaves each sector either as it was or repaired.
+  ///
+  /// @param evenIfWritten whether to repair a block that this device has written since it last took
+  ///   part in a snapshot
+  /// @return false, with no effect, if the block is unmapped, was written, or fails the check
+  /// @throws StorageException.InvalidArgument if the range is not within one block
+  /// @throws IOException if the pool is read-only or the write fails
+  public boolean repair(long offset, MemorySegment good, boolean evenIfWritten, DamageCheck check)
+      throws IOException {
+    checkRange(offset, good.byteSize());
+    if (!grid.isInOneBlock(offset, good.byteSize())) {
+      throw new StorageException.InvalidArgument(
+          "cannot repair %d bytes at %d: the range spans data blocks"
+              .formatted(good.byteSize(), offset));
+    }
+    long virtualBlock = grid.block(offset);
+    try (var _ = pool.stripes.lockBlock(virtualBlock)) {
+      var metadata = pool.metadata(); // order matters: see exclusiveMapping
+      requireOpen();
+      pool.requireWritable();
+      long mapping = metadata.lookup(state, virtualBlock);
+      if (mapping == BlockMapping.HOLE
+          || (!evenIfWritten && BlockMapping.time(mapping) >= state.snapshotTime)
+          || !check.isDamaged(data, dataOffset(mapping, virtualBlock, offset))) {
+        return false;
+      }
+      data.write(dataOffset(mapping, virtualBlock, offset), good);
+      pool.markDataDirty();
+    }
+    flush();
+    return true;
+  }
+
   // Extents
+
+  /// Receives the blocks of [#mappings]. It runs under a lock, and must be quick.
+  @FunctionalInterface
+  public interface MappedBlockVisitor {
+    /// Visits one block by its byte offsets. Returns whether to continue.
+    boolean block(long offset, long dataOffset);
+  }
+
+  /// Visits the mapped blocks that overlap the bytes `[begin, end)`, in ascending order.
+  ///
+  /// @throws IOException if a node is unreadable or damaged
+  public void mappings(long begin, long end, MappedBlockVisitor visitor) throws IOException {
+    var metadata = pool.metadata();
+    requireOpen();
+    metadata.forEachMapping(
+        state,
+        begin / blockBytes,
+        Math.ceilDiv(end, blockBytes),
+        (block, mapping) ->
+            visitor.block(block * blockBytes, BlockMapping.dataBlock(mapping) * blockBytes));
+  }
 
   @Override
   public void extents(long offset, long lengthBytes, ExtentVisitor visitor) throws IOException {

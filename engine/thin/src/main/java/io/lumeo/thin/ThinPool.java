@@ -123,6 +123,11 @@ public final class ThinPool implements Closeable {
     state.requireReadable();
   }
 
+  /// Rejects a write if the pool is read-only, closed or has failed.
+  void requireWritable() throws StorageException {
+    state.requireWritable();
+  }
+
   /// A data block reserved for one write. The on-disk metadata does not reflect it until it is
   /// mapped.
   ///

@@ -297,7 +297,10 @@ public abstract class OperationsSuite {
       snapshot("quiet", name, tags());
       uploads.add(
           new SnapshotUploader(system, inventory(), volume(name), repository)
-              .upload(new SnapshotUploader.UploadOptions(name, null, null), quiet));
+              .upload(
+                  new SnapshotUploader.UploadOptions(name, null, null),
+                  (target, change) -> target.apply(target.plan(change), quiet),
+                  quiet));
     }
     assertThat(uploads.getLast().base()).isEqualTo("quiet@base");
     var image = BackupImage.open(repository, uploads.getLast().backup(), quiet);

@@ -1,5 +1,7 @@
 package io.lumeo.testing;
 
+import io.lumeo.thin.ThinPool;
+
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageCapability;
@@ -50,7 +52,7 @@ final class InMemoryPlanner {
     if (store.lacking.contains(needed(change))) {
       throw unsupported(change);
     }
-    builder.checkNoIncompleteCopy(change);
+    builder.checkContent(change);
     var trash = new TrashPlanner<>(builder);
     VolumeOption.checkNone(change);
     return switch (change) {

@@ -226,6 +226,8 @@ final class InMemoryStorageState {
                 StorageCapability.THIN_SNAPSHOT,
                 StorageCapability.EXTEND_DATA,
                 StorageCapability.EXTEND_METADATA,
+                StorageCapability.SCRUB,
+                StorageCapability.REPAIR_DATA,
                 StorageCapability.AUTO_EXTEND,
                 StorageCapability.TRIM)));
   }

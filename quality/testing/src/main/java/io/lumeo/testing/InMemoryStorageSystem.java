@@ -1,6 +1,9 @@
 package io.lumeo.testing;
 
+import io.lumeo.thin.ThinPool;
+
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.Sha256;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.PoolTraits;
@@ -9,6 +12,9 @@ import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.DataChecksums;
+import io.lumeo.storage.content.DataRepair;
+import io.lumeo.storage.content.MappedRange;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
@@ -21,17 +27,20 @@ import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// An in-memory [StorageSystem] that honors the contract: a plan is valid for one sequence number,
@@ -76,6 +85,9 @@ public final class InMemoryStorageSystem implements StorageSystem {
       super("the process ends here");
     }
   }
+
+  /// The position in the pools' data of each block number and fill value.
+  private final Map<List<Long>, Integer> dataBlocks = new HashMap<>();
 
   private final String name;
   private final InstantSource clock;
@@ -400,6 +412,61 @@ public final class InMemoryStorageSystem implements StorageSystem {
   /// Damages the block at a byte offset of a volume without a write.
   public synchronized void corrupt(String volume, long offset) throws StorageSystemException {
     known(volume).blocks.corrupt(offset);
+  }
+
+  /// Like [#corrupt], for all volumes that share the block.
+  public synchronized void corruptShared(String volume, long offset) throws StorageSystemException {
+    replaceShared(volume, offset, -known(volume).blocks.read(offset).getLong());
+  }
+
+  private void replaceShared(String volume, long offset, long content)
+      throws StorageSystemException {
+    long present = known(volume).blocks.read(offset).getLong();
+    store.volumes.values().forEach(any -> any.blocks.replace(offset, present, content));
+  }
+
+  @Override
+  public synchronized void mappings(String volume, VolumeRange range, Consumer<MappedRange> visitor)
+      throws StorageSystemException {
+    failToRead();
+    long bytes = InMemoryVolumeBlocks.BLOCK_BYTES;
+    known(volume)
+        .blocks
+        .contents()
+        .forEach((block, content) -> {
+          if (block * bytes < range.end() && range.offset() < (block + 1) * bytes) {
+            int position =
+                dataBlocks.computeIfAbsent(
+                    List.of(block, Math.abs(content)), _ -> dataBlocks.size());
+            visitor.accept(new MappedRange(block * bytes, bytes, position * bytes));
+          }
+        });
+  }
+
+  @Override
+  public synchronized List<String> checksums(String volume, List<VolumeRange> ranges, int unitBytes)
+      throws StorageSystemException {
+    failToRead();
+    var checksums = new ArrayList<String>();
+    for (var unit : DataChecksums.units(ranges, unitBytes)) {
+      var digest = Sha256.newDigest();
+      for (var part : DataChecksums.units(List.of(unit), InMemoryVolumeBlocks.BLOCK_BYTES)) {
+        digest.update(known(volume).blocks.read(part.offset()).limit((int) part.lengthBytes()));
+      }
+      checksums.add(HexFormat.of().formatHex(digest.digest()));
+    }
+    return checksums;
+  }
+
+  @Override
+  public synchronized boolean repair(String volume, DataRepair repair)
+      throws StorageSystemException {
+    var sectors = DataChecksums.ofSectors(known(volume).blocks.read(repair.offset()).array());
+    boolean isDamaged = DataChecksums.fingerprint(sectors).equals(repair.damaged());
+    if (isDamaged) {
+      replaceShared(volume, repair.offset(), ByteBuffer.wrap(repair.data()).getLong());
+    }
+    return isDamaged;
   }
 
   /// Discards whole blocks of a volume.

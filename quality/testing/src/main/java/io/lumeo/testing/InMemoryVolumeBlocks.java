@@ -5,6 +5,7 @@ import io.lumeo.storage.content.VolumeRange;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
@@ -84,6 +85,16 @@ final class InMemoryVolumeBlocks {
   /// Changes a block without updating the mappings, as a failing disk does.
   synchronized void corrupt(long offset) {
     blocks.put(offset / BLOCK_BYTES, LAST.incrementAndGet());
+  }
+
+  /// The fill values by block number.
+  synchronized Map<Long, Long> contents() {
+    return new TreeMap<>(blocks);
+  }
+
+  /// Changes a block in place if it has the expected fill value.
+  synchronized void replace(long offset, long expected, long content) {
+    blocks.replace(offset / BLOCK_BYTES, expected, content);
   }
 
   private static VolumeRange extent(long block) {

@@ -10,6 +10,7 @@ import io.lumeo.storage.StorageSystemException.CommandFailed;
 import io.lumeo.storage.StorageSystemException.NotFound;
 import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.naming.Timeline;
 import io.lumeo.storage.naming.VolumeTags;
@@ -103,9 +104,11 @@ public final class SnapshotCopier {
       throws StorageSystemException {
     var snapshot = sourceInventory.volume(uuid).orElseThrow(() -> notFound(source, uuid));
     checkImmutable(sourceInventory, snapshot);
+    DamageMark.checkIntact("copy", sourceInventory.displayNameOf(snapshot), snapshot.tags());
     var pairs =
         pairs(snapshot, pool, sourceInventory, targetInventory)
             .filter(SnapshotCopyPair::isReadOnly)
+            .filter(pair -> DamageMark.in(pair.copy().tags()).isEmpty())
             .toList();
     var existing =
         pairs.stream()

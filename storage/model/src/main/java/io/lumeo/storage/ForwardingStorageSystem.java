@@ -1,6 +1,8 @@
 package io.lumeo.storage;
 
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.storage.content.DataRepair;
+import io.lumeo.storage.content.MappedRange;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
@@ -18,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -143,6 +146,26 @@ public abstract class ForwardingStorageSystem implements StorageSystem {
   public VolumeRangeChannel open(String volume, List<VolumeRange> parts, boolean writable)
       throws StorageSystemException {
     return forward(target -> target.open(volume, parts, writable));
+  }
+
+  @Override
+  public void mappings(String volume, VolumeRange range, Consumer<MappedRange> visitor)
+      throws StorageSystemException {
+    forward(target -> {
+      target.mappings(volume, range, visitor);
+      return true;
+    });
+  }
+
+  @Override
+  public List<String> checksums(String volume, List<VolumeRange> ranges, int unitBytes)
+      throws StorageSystemException {
+    return forward(target -> target.checksums(volume, ranges, unitBytes));
+  }
+
+  @Override
+  public boolean repair(String volume, DataRepair repair) throws StorageSystemException {
+    return forward(target -> target.repair(volume, repair));
   }
 
   @Override

@@ -35,5 +35,9 @@ public enum StorageCapability {
   /// The pool spans several nodes, which can be listed and administered.
   NODES,
   /// Volumes in all pools of the system with this capability can be snapshotted atomically.
-  CROSS_POOL_SNAPSHOTS
+  CROSS_POOL_SNAPSHOTS,
+  /// The pool has no checksums of its own, and can be compared with those of its backups.
+  SCRUB,
+  /// Damaged data can be rewritten in place, also in snapshots.
+  REPAIR_DATA
 }

@@ -3,6 +3,9 @@ package io.lumeo.storage;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.content.DataChecksums;
+import io.lumeo.storage.content.DataRepair;
+import io.lumeo.storage.content.MappedRange;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
@@ -21,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -205,6 +209,37 @@ public interface StorageSystem {
       throws StorageSystemException {
     throw new StorageSystemException.Unsupported(
         "%s does not support direct access to volume data".formatted(name()));
+  }
+
+  /// Visits the mappings of a thin volume or snapshot that overlap a range, in any order.
+  ///
+  /// @throws StorageSystemException.Unsupported unless its pool has [StorageCapability#SCRUB]
+  default void mappings(String volume, VolumeRange range, Consumer<MappedRange> visitor)
+      throws StorageSystemException {
+    throw new StorageSystemException.Unsupported(
+        "%s cannot list the mappings of a volume".formatted(name()));
+  }
+
+  /// Reads ranges of a thin volume or snapshot from the disk, bypassing caches.
+  ///
+  /// @param ranges as for [#open]
+  /// @return a checksum for each of their [units][DataChecksums#units]; a read error yields
+  ///   [DataChecksums#UNREADABLE]
+  /// @throws StorageSystemException.Unsupported unless its pool has [StorageCapability#SCRUB]
+  default List<String> checksums(String volume, List<VolumeRange> ranges, int unitBytes)
+      throws StorageSystemException {
+    throw new StorageSystemException.Unsupported(
+        "%s cannot compute the checksums of a volume".formatted(name()));
+  }
+
+  /// Rewrites damaged sectors in place, for all volumes and snapshots that share them. Durable on
+  /// return.
+  ///
+  /// @return false, with no effect, if the conditions of the repair do not hold
+  /// @throws StorageSystemException.Unsupported unless its pool has [StorageCapability#REPAIR_DATA]
+  default boolean repair(String volume, DataRepair repair) throws StorageSystemException {
+    throw new StorageSystemException.Unsupported(
+        "%s cannot repair data in place".formatted(name()));
   }
 
   /// Plans a change without applying it.

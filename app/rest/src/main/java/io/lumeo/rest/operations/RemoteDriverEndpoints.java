@@ -10,6 +10,7 @@ import io.lumeo.http.UserRole;
 import io.lumeo.rest.EndpointGroup;
 import io.lumeo.rest.Paginator;
 import io.lumeo.service.client.InventoryPage;
+import io.lumeo.service.client.RemoteDriverMessages;
 import io.lumeo.service.client.RemoteDriverMessages.DriverDetails;
 import io.lumeo.service.client.RemoteDriverMessages.UnfinishedPlans;
 import io.lumeo.service.client.RemoteDriverMessages.UnmodifiedExtents;
@@ -17,6 +18,8 @@ import io.lumeo.service.server.RemoteDriverService;
 import io.lumeo.service.server.ServerServiceContext;
 import io.lumeo.service.server.StorageSystemRegistry;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.DataRepair;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanOutcome;
@@ -65,6 +68,43 @@ final class RemoteDriverEndpoints implements EndpointGroup {
                     "lists the ranges of a snapshot that are unchanged since its creation",
                     call -> ApiResponse.ok(driver.unmodified(system(call), call.pathParam("uuid"))))
                 .produces(HttpBodyType.one(UnmodifiedExtents.class)),
+            ApiRoute.of(
+                    "POST",
+                    INVENTORY + "/{uuid}/mappings",
+                    "lists where the pool stores a range of a volume",
+                    call ->
+                        ApiResponse.ok(
+                            driver.mappings(
+                                system(call),
+                                call.pathParam("uuid"),
+                                call.body(VolumeRange.class))))
+                .readOnly()
+                .consumes(HttpBodyType.one(VolumeRange.class))
+                .produces(HttpBodyType.one(RemoteDriverMessages.MappingPage.class)),
+            ApiRoute.of(
+                    "POST",
+                    INVENTORY + "/{uuid}/checksums",
+                    "reads ranges of a volume from the disk and returns their checksums",
+                    call ->
+                        ApiResponse.ok(
+                            driver.checksums(
+                                system(call),
+                                call.pathParam("uuid"),
+                                call.body(RemoteDriverMessages.ChecksumRequest.class))))
+                .readOnly()
+                .withDeadline(ApiRoute.LONG_DEADLINE)
+                .consumes(HttpBodyType.one(RemoteDriverMessages.ChecksumRequest.class))
+                .produces(HttpBodyType.one(RemoteDriverMessages.ChecksumList.class)),
+            ApiRoute.of(
+                    "POST",
+                    INVENTORY + "/{uuid}/repair",
+                    "rewrites damaged sectors for all volumes that share them",
+                    call ->
+                        ApiResponse.ok(
+                            driver.repair(
+                                system(call), call.pathParam("uuid"), call.body(DataRepair.class))))
+                .consumes(HttpBodyType.one(DataRepair.class))
+                .produces(HttpBodyType.one(RemoteDriverMessages.DataRepairResult.class)),
             ApiRoute.of("GET", PLANS, "lists the interrupted plans", this::unfinished)
                 .produces(HttpBodyType.one(UnfinishedPlans.class)),
             ApiRoute.of(

@@ -37,6 +37,9 @@ public final class LinuxSyscalls {
   /// A descriptor that only names a file: every I/O on it fails with `EBADF`.
   public static final int O_PATH = 0x20_0000;
 
+  public static final int O_DIRECT =
+      "aarch64".equals(System.getProperty("os.arch")) ? 0x1_0000 : 0x4000;
+
   public static final int SEEK_END = 2;
   public static final int SEEK_DATA = 3;
   public static final int SEEK_HOLE = 4;

@@ -21,7 +21,7 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
   }
 
   ClusterPlanBuilder plan(Change change) throws StorageSystemException {
-    builder.checkNoIncompleteCopy(change);
+    builder.checkContent(change);
     var creation = new ClusterVolumeCreationPlanner(pool, volumes, builder);
     var trash = new TrashPlanner<>(builder);
     return switch (change) {

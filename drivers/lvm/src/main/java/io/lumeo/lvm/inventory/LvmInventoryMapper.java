@@ -156,6 +156,7 @@ public record LvmInventoryMapper(LvmHostState state) {
       }
       capabilities.add(StorageCapability.EXTEND_DATA);
       capabilities.add(StorageCapability.EXTEND_METADATA);
+      capabilities.add(StorageCapability.SCRUB);
       capabilities.add(StorageCapability.AUTO_EXTEND);
       if (acceptsDiscards(pool)) {
         capabilities.add(StorageCapability.TRIM);

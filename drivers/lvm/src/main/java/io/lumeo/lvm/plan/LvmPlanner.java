@@ -38,7 +38,7 @@ public record LvmPlanner(String system, LvmDriverConfig rules) {
     var groups = new VolumeGroupPlanner(context, builder);
     var trash = new TrashPlanner<>(builder);
     if (!(change instanceof Change.CreateSnapshots)) { // unsupported, and may span groups
-      builder.checkNoIncompleteCopy(change);
+      builder.checkContent(change);
     }
     VolumeOption.checkNone(change);
     return switch (change) {

@@ -8,11 +8,13 @@ import io.lumeo.lvm.plan.LvmPlanContext;
 import io.lumeo.lvm.plan.LvmPlanStep;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.MappedRange;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Compares two thin devices of one pool with `thin_delta`; [ThinDeltaParser] parses the output.
@@ -78,10 +80,34 @@ public record ThinDeltaReader(
         || MetadataSnapshotManager.isTooFull(pool)) {
       return List.of();
     }
-    var parser = new ThinDumpParser();
+    var parser = new ThinDumpParser(_ -> {});
+    dump(context, volume, parser);
+    return VolumeRange.normalize(parser.inherited(), volume.sizeBytes());
+  }
+
+  /// Visits the mappings of a thin volume that overlap a range.
+  ///
+  /// @throws StorageSystemException if the volume cannot be replicated or `thin_dump` fails
+  public void mappings(
+      LvmPlanContext context, String uuid, VolumeRange range, Consumer<MappedRange> visitor)
+      throws StorageSystemException {
+    var volume = context.volume(uuid);
+    LvmChangeValidator.requireCopyable(context, volume);
+    dump(
+        context,
+        volume,
+        new ThinDumpParser(mapped -> {
+          if (mapped.offset() < range.end() && range.offset() < mapped.end()) {
+            visitor.accept(mapped);
+          }
+        }));
+  }
+
+  private void dump(LvmPlanContext context, LogicalVolumeRow volume, ThinDumpParser parser)
+      throws StorageSystemException {
     metadataSnapshots.withSnapshot(
         context.host(),
-        pool,
+        context.volume(volume.poolUuid()),
         metadata ->
             host.expectSuccess(
                 HostCommand.of(
@@ -92,7 +118,6 @@ public record ThinDeltaReader(
                         metadata)
                     .withTimeout(LvmPlanStep.LONG_TIMEOUT)
                     .withSink(parser)));
-    return VolumeRange.normalize(parser.inherited(), volume.sizeBytes());
   }
 
   /// Returns the thin device id, or -1 if there is none.

@@ -1,9 +1,11 @@
 package io.lumeo.lvm.transfer;
 
 import io.lumeo.common.text.UnitFormat;
+import io.lumeo.storage.content.MappedRange;
 import io.lumeo.storage.content.VolumeRange;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 
 /// Finds the inherited mappings in the `thin_dump` output of one device: those whose time on the
 /// pool's snapshot clock is before the device's creation time.
@@ -16,8 +18,14 @@ import java.util.List;
 /// omitted; the caller then verifies more data.
 final class ThinDumpParser extends XmlTagChannel {
   private final List<VolumeRange> inherited = new ArrayList<>();
+  private final Consumer<MappedRange> visitor;
   private long blockBytes;
   private long creationTime;
+
+  /// @param visitor receives every mapping, inherited or not
+  ThinDumpParser(Consumer<MappedRange> visitor) {
+    this.visitor = visitor;
+  }
 
   @Override
   void onTag(String tag) {
@@ -25,10 +33,14 @@ final class ThinDumpParser extends XmlTagChannel {
       blockBytes = attribute(tag, "data_block_size") * UnitFormat.SECTOR_BYTES;
     } else if (tag.startsWith("<device ")) {
       creationTime = attribute(tag, "creation_time");
-    } else if (tag.startsWith("<single_mapping ") && attribute(tag, "time") < creationTime) {
-      add(attribute(tag, "origin_block"), 1);
-    } else if (tag.startsWith("<range_mapping ") && attribute(tag, "time") < creationTime) {
-      add(attribute(tag, "origin_begin"), attribute(tag, "length"));
+    } else if (tag.startsWith("<single_mapping ")) {
+      add(tag, attribute(tag, "origin_block"), attribute(tag, "data_block"), 1);
+    } else if (tag.startsWith("<range_mapping ")) {
+      add(
+          tag,
+          attribute(tag, "origin_begin"),
+          attribute(tag, "data_begin"),
+          attribute(tag, "length"));
     }
   }
 
@@ -37,9 +49,13 @@ final class ThinDumpParser extends XmlTagChannel {
     return inherited;
   }
 
-  private void add(long firstBlock, long blocks) {
+  private void add(String tag, long firstBlock, long dataBlock, long blocks) {
     long begin = firstBlock * blockBytes;
     long end = begin + blocks * blockBytes;
+    visitor.accept(new MappedRange(begin, end - begin, dataBlock * blockBytes));
+    if (attribute(tag, "time") >= creationTime) {
+      return;
+    }
     if (!inherited.isEmpty() && inherited.getLast().end() == begin) {
       begin = inherited.removeLast().offset();
     }

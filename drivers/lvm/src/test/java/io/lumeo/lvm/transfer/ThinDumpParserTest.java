@@ -2,14 +2,17 @@ package io.lumeo.lvm.transfer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.storage.content.MappedRange;
 import io.lumeo.storage.content.VolumeRange;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import org.junit.jupiter.api.Test;
 
 class ThinDumpParserTest {
   @Test
   void onlyMappingsOlderThanTheDeviceAreInherited() {
-    var parser = new ThinDumpParser();
+    var mappings = new ArrayList<MappedRange>();
+    var parser = new ThinDumpParser(mappings::add);
 
     parser.write(
         StandardCharsets.US_ASCII.encode(
@@ -26,6 +29,7 @@ class ThinDumpParserTest {
             </superblock>
             """));
 
+    assertThat(mappings).hasSize(5).contains(new MappedRange(0, 2 << 16, 10 << 16));
     assertThat(parser.inherited())
         .containsExactly(new VolumeRange(0, 3 << 16), new VolumeRange(4 << 16, 1 << 16));
   }

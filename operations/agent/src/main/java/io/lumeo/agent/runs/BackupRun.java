@@ -60,19 +60,20 @@ public record BackupRun(SnapshotCopyRun audit, Optional<Configuration> configura
 
   /// Describes a completed backup.
   public static String summarize(ResticRepository repository, SnapshotUploader.UploadResult done) {
-    return "backed up to %s as %s (%s): %s read, %s sent%s"
+    return "backed up to %s as %s (%s): %s read, %s sent%s%s"
         .formatted(
             repository.name(),
             done.backup().name(),
             done.backup().shortId(),
             HumanFormat.bytes(done.readBytes()),
             HumanFormat.bytes(done.sentBytes()),
-            done.base() == null ? "" : ", incremental from " + done.base());
+            done.base() == null ? "" : ", incremental from " + done.base(),
+            SnapshotCopyRun.suffix(done.warnings()));
   }
 
   /// Repeating a backup repairs it, so it keeps its version and manifest. Only if the manifest is
   /// lost is the backup replaced.
-  private static SnapshotUploader.UploadResult upload(
+  private SnapshotUploader.UploadResult upload(
       SnapshotUploader uploader,
       Inventory inventory,
       Volume snapshot,
@@ -112,7 +113,7 @@ public record BackupRun(SnapshotCopyRun audit, Optional<Configuration> configura
             JsonRecordMapper.with(
                 options,
                 "provenance",
-                new SnapshotUploader.Provenance(version, manifest.orElse(current), catalog::knows)),
+                new SnapshotUploader.Provenance(version, manifest.orElse(current), catalog::knows)), audit.applier(),
             progress);
     if (existing != null) {
       if (manifest.isEmpty() && !existing.id().equals(done.backup().id())) {

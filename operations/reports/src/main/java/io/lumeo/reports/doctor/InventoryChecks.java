@@ -9,7 +9,9 @@ import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.ProblemCollector;
 import io.lumeo.storage.health.RemedyAdvisor;
@@ -34,6 +36,8 @@ record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
 
   private static final Duration MAX_CLOCK_SKEW = Duration.ofHours(1);
 
+  private static final int MAX_NAMES = 5;
+
   void run() {
     var inventory = advisor.inventory();
     var classic =
@@ -41,6 +45,7 @@ record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
             .filter(volume -> volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT)
             .collect(Collectors.groupingBy(volume -> String.valueOf(volume.origin())));
     inventory.pools().forEach(this::checkSnapshotAdmission);
+    inventory.pools().forEach(this::checkDamage);
     for (var volume : inventory.volumes()) {
       if (volume.kind() != Volume.Kind.CLASSIC_SNAPSHOT) {
         checkHealth(volume);
@@ -70,6 +75,46 @@ record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
               ? advisor.extendData(pool)
               : advisor.extendMetadata(pool));
     }
+  }
+
+  private void checkDamage(Pool pool) {
+    var damaged =
+        advisor.inventory().volumesStoredIn(pool).stream()
+            .filter(volume ->
+                volume.pool().equals(pool.uuid()) && !DamageMark.in(volume.tags()).isEmpty())
+            .sorted(Comparator.comparing(Volume::isSnapshot))
+            .toList();
+    if (damaged.isEmpty()) {
+      return;
+    }
+    var name = advisor.inventory().nameOf(pool);
+    var remedy =
+        pool.supports(StorageCapability.REPAIR_DATA)
+            ? RemedyAction.REPAIR_POOL_DATA
+                .of(name)
+                .withInstruction("Repair the data from the backups: {command}")
+            : RemedyAction.SCRUB_POOL
+                .of(name)
+                .withInstruction(
+                    "Restore the volumes from a backup, delete the damaged snapshots, and check again: {command}");
+    problems.add(
+        ProblemCode.POOL_DATA_DAMAGED,
+        pool,
+        damaged.stream()
+            .limit(MAX_NAMES)
+            .map(volume ->
+                "%s is damaged at %s"
+                    .formatted(
+                        name(volume),
+                        DamageMark.describe(DamageMark.ranges(DamageMark.in(volume.tags())))))
+            .collect(
+                Collectors.joining(
+                    "; ",
+                    "",
+                    damaged.size() > MAX_NAMES
+                        ? "; and %d more".formatted(damaged.size() - MAX_NAMES)
+                        : "")),
+        List.of(advisor.targeted(remedy), manual("Check the disk under the pool.")));
   }
 
   private void checkHealth(Volume volume) {

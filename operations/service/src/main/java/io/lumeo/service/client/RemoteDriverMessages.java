@@ -1,9 +1,11 @@
 package io.lumeo.service.client;
 
+import io.lumeo.storage.content.MappedRange;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /// The request and response bodies between [RemotePoolStorageSystem] and the server, other than the
 /// storage model's records.
@@ -35,6 +37,32 @@ public final class RemoteDriverMessages {
 
   /// The result of [io.lumeo.storage.StorageSystem#unmodifiedExtents].
   public record UnmodifiedExtents(List<VolumeRange> extents) {}
+
+  /// The first mappings of a range, in ascending order.
+  ///
+  /// @param next the offset at which to continue; null after the last page
+  public record MappingPage(List<MappedRange> mappings, @Nullable Long next) {}
+
+  /// The arguments of [io.lumeo.storage.StorageSystem#checksums].
+  public record ChecksumRequest(List<VolumeRange> ranges, int unitBytes) {
+    private static final int MAX_UNIT_BYTES = 8 << 20;
+    private static final int MAX_UNITS = 1 << 16;
+
+    public ChecksumRequest {
+      if (unitBytes <= 0
+          || unitBytes > MAX_UNIT_BYTES
+          || ranges.stream().mapToDouble(VolumeRange::lengthBytes).sum() / unitBytes > MAX_UNITS) {
+        throw new IllegalArgumentException(
+            "request at most %d units of 1 to %d bytes".formatted(MAX_UNITS, MAX_UNIT_BYTES));
+      }
+    }
+  }
+
+  /// The result of [io.lumeo.storage.StorageSystem#checksums].
+  public record ChecksumList(List<String> checksums) {}
+
+  /// The result of [io.lumeo.storage.StorageSystem#repair].
+  public record DataRepairResult(boolean repaired) {}
 
   /// The owner's one-time sign-in link, valid for ten minutes.
   public record LoginLinkView(String path) {}

@@ -24,6 +24,8 @@ import io.lumeo.storage.VolumeIoCounters;
 import io.lumeo.storage.content.BlockDeviceRangeChannel;
 import io.lumeo.storage.content.ChangedExtent;
 import io.lumeo.storage.content.CloneBasedInspector;
+import io.lumeo.storage.content.DataRepair;
+import io.lumeo.storage.content.MappedRange;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
@@ -40,7 +42,9 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
@@ -179,9 +183,7 @@ record RemotePoolStorageSystem(
   @Override
   public List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageSystemException {
     return server
-        .get(
-            SYSTEM + "/inventory/" + encode(snapshot) + "/unmodified",
-            RemoteDriverMessages.UnmodifiedExtents.class)
+        .get(volumePath(snapshot, "unmodified"), RemoteDriverMessages.UnmodifiedExtents.class)
         .extents();
   }
 
@@ -205,6 +207,45 @@ record RemotePoolStorageSystem(
     } catch (IOException e) {
       throw IoExceptionMapper.map("open a volume of " + name, e);
     }
+  }
+
+  @Override
+  public void mappings(String volume, VolumeRange range, Consumer<MappedRange> visitor)
+      throws StorageSystemException {
+    for (long at = range.offset(); at < range.end(); ) {
+      var page =
+          server.post(
+              volumePath(volume, "mappings"),
+              new VolumeRange(at, range.end() - at),
+              RemoteDriverMessages.MappingPage.class);
+      page.mappings().forEach(visitor);
+      at = Objects.requireNonNullElse(page.next(), range.end());
+    }
+  }
+
+  /// A failing disk may take minutes, so this has no timeout while the server is alive.
+  @Override
+  public List<String> checksums(String volume, List<VolumeRange> ranges, int unitBytes)
+      throws StorageSystemException {
+    return server
+        .postWithProgress(
+            volumePath(volume, "checksums"),
+            new RemoteDriverMessages.ChecksumRequest(ranges, unitBytes),
+            RemoteDriverMessages.ChecksumList.class,
+            "compute checksums",
+            ProgressMonitor.none())
+        .checksums();
+  }
+
+  @Override
+  public boolean repair(String volume, DataRepair repair) throws StorageSystemException {
+    return server
+        .post(volumePath(volume, "repair"), repair, RemoteDriverMessages.DataRepairResult.class)
+        .repaired();
+  }
+
+  private static String volumePath(String volume, String action) {
+    return SYSTEM + "/inventory/" + encode(volume) + "/" + action;
   }
 
   // --- changes

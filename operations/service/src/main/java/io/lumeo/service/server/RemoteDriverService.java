@@ -5,6 +5,7 @@ import io.lumeo.agent.change.ChangeRequest;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.client.InventoryPage;
+import io.lumeo.service.client.RemoteDriverMessages;
 import io.lumeo.service.client.RemoteDriverMessages.DriverDetails;
 import io.lumeo.service.client.RemoteDriverMessages.UnfinishedPlans;
 import io.lumeo.service.client.RemoteDriverMessages.UnmodifiedExtents;
@@ -13,10 +14,14 @@ import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.DataRepair;
+import io.lumeo.storage.content.MappedRange;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanOutcome;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.Optional;
@@ -27,6 +32,9 @@ public final class RemoteDriverService {
 
   /// Older plans are evicted and must be recreated.
   private static final int MAX_CACHED_PLANS = 512;
+
+  /// The part of a volume whose mappings fit in one response.
+  private static final long MAPPING_PAGE_BYTES = 2L << 30;
 
   private final StorageSystemRegistry systems;
 
@@ -53,6 +61,38 @@ public final class RemoteDriverService {
   public UnmodifiedExtents unmodified(String name, String uuid)
       throws StorageSystemException, IOException {
     return new UnmodifiedExtents(system(name).unmodifiedExtents(uuid));
+  }
+
+  /// The first mappings in a range of a volume.
+  ///
+  /// @throws StorageSystemException if the volume cannot be accessed
+  /// @throws IOException if the system is not the served pool
+  public RemoteDriverMessages.MappingPage mappings(String name, String uuid, VolumeRange range)
+      throws StorageSystemException, IOException {
+    var page = new VolumeRange(range.offset(), Math.min(range.lengthBytes(), MAPPING_PAGE_BYTES));
+    var mappings = new ArrayList<MappedRange>();
+    system(name).mappings(uuid, page, mappings::add);
+    return new RemoteDriverMessages.MappingPage(mappings, page.equals(range) ? null : page.end());
+  }
+
+  /// The checksums of a volume's data on the disk.
+  ///
+  /// @throws StorageSystemException if the volume cannot be accessed
+  /// @throws IOException if the system is not the served pool
+  public RemoteDriverMessages.ChecksumList checksums(
+      String name, String uuid, RemoteDriverMessages.ChecksumRequest request)
+      throws StorageSystemException, IOException {
+    return new RemoteDriverMessages.ChecksumList(
+        system(name).checksums(uuid, request.ranges(), request.unitBytes()));
+  }
+
+  /// Rewrites damaged sectors of a volume.
+  ///
+  /// @throws StorageSystemException if the volume cannot be accessed
+  /// @throws IOException if the system is not the served pool
+  public RemoteDriverMessages.DataRepairResult repair(String name, String uuid, DataRepair repair)
+      throws StorageSystemException, IOException {
+    return new RemoteDriverMessages.DataRepairResult(system(name).repair(uuid, repair));
   }
 
   /// The interrupted plans.

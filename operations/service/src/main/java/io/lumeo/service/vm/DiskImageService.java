@@ -1,5 +1,7 @@
 package io.lumeo.service.vm;
 
+import io.lumeo.storage.content.DamageMark;
+
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.agent.runs.SnapshotCopyRun;
@@ -139,7 +141,8 @@ public record DiskImageService(LocalServiceContext context) {
     var system = handle.host().system();
     var names = handle.resolverFactory().apply(system.basicInventory());
     var volume = IncompleteCopyValidator.check(names.volumeOrSnapshot(address.path()));
-    var partialName = ".lumeo-%016x.partial".formatted(context.random().nextLong());
+    DamageMark.checkIntact("export", address.path(), volume.tags());
+var partialName = ".lumeo-%016x.partial".formatted(context.random().nextLong());
     // Another user may own the directory, so the file is never opened by name.
     try (var directory = TrustedDirectory.openParentOf(file);
         var pinned = directory.createPinned(partialName);

@@ -1,5 +1,7 @@
 package io.lumeo.copies.backup;
 
+import java.util.LinkedHashSet;
+
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.common.ProgressMonitor;
@@ -12,25 +14,31 @@ import io.lumeo.copies.restic.TaskPipeline;
 import io.lumeo.problem.Remedy;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.CommandFailed;
 import io.lumeo.storage.StorageSystemException.Damaged;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 
 /// Restores a backup into a pool of any storage system, as a read-only snapshot. Not thread-safe.
 ///
@@ -67,6 +75,9 @@ public final class SnapshotDownloader {
   /// @param lost the ranges that could not be restored, which read as zeroes
   public record RestoredSnapshot(SnapshotCopyResult snapshot, List<VolumeRange> lost) {}
 
+  /// Their known damage, by UUID. It may be unreadable, or look intact in the page cache.
+  private final Map<String, List<VolumeRange>> damaged = new HashMap<>();
+
   /// @param inventory the target's inventory
   /// @param pool the target pool
   public SnapshotDownloader(
@@ -96,6 +107,36 @@ public final class SnapshotDownloader {
   /// @param name its name, unless a resumed download already has another
   /// @throws StorageSystemException.OutOfSpace if it does not fit; thrown before the pool is full
   public SnapshotCopyResult download(String name, SnapshotCopier.ChangeApplier applier)
+      throws StorageSystemException {
+    var damage = scrubInstances(applier);
+    var result = restore(name, applier);
+    return new SnapshotCopyResult(
+        result.volume(),
+        result.name(),
+        result.transferredBytes(),
+        result.base(),
+        result.unchanged(),
+        Stream.concat(damage.stream(), result.warnings().stream()).toList());
+  }
+
+  /// Compares the pool's own instances of the snapshot with the backup, and describes their damage.
+  private List<String> scrubInstances(SnapshotCopier.ChangeApplier applier)
+      throws StorageSystemException {
+    var warnings = new LinkedHashSet<String>();
+    for (var present : relatives) {
+      if (pool.supports(StorageCapability.SCRUB)
+          && SnapshotScrubber.isComparable(present, backup)) {
+        var slots = layout.slotsOf(target.delta(present.uuid(), null).written());
+        var found = SnapshotScrubber.check(target, present, image, slots, applier, progress);
+found.damaged().forEach(one -> damaged.put(one.uuid(), one.damaged()));
+warnings.addAll(found.warnings());
+      }
+    }
+    relatives.forEach(one -> damaged.putIfAbsent(one.uuid(), DamageMark.ranges(DamageMark.in(one.tags()))));
+    return List.copyOf(warnings);
+  }
+
+  private SnapshotCopyResult restore(String name, SnapshotCopier.ChangeApplier applier)
       throws StorageSystemException {
     for (var present : relatives) {
       if (isComplete(present)
@@ -324,7 +365,12 @@ public final class SnapshotDownloader {
             .delta(snapshot, null)
             .alignedToSectors(Math.min(sizeBytes, layout.sizeBytes()))
             .written();
-    return differingSlots(ranges -> target.open(snapshot, ranges, false), mapped);
+    var slots = layout.slotsOf(damaged.getOrDefault(snapshot, List.of()));
+    slots.or(
+        differingSlots(
+            ranges -> target.open(snapshot, ranges, false),
+            VolumeRange.subtract(mapped, layout.rangesOf(slots))));
+    return slots;
   }
 
   /// @param mapped the ranges of the volume that may not be zeroes

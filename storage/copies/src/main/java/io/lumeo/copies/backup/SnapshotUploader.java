@@ -1,5 +1,7 @@
 package io.lumeo.copies.backup;
 
+import io.lumeo.storage.naming.VolumeNameResolver;
+
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.text.HumanFormat;
@@ -11,11 +13,13 @@ import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.copies.restic.SnapshotWriter;
 import io.lumeo.copies.restic.TreeNode;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Damaged;
 import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.Timeline;
 import java.time.Duration;
@@ -24,7 +28,6 @@ import java.util.BitSet;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 /// Backs up one snapshot of any storage system. Not thread-safe.
 ///
 /// If the system still has a snapshot of the volume that is in the repository, only the slots that
-/// differ from it are read, and those whose blobs the repository has lost. The source is not
+/// differ from it are read, and those whose blobs the repository has lost. The source's data is not
 /// modified.
 public final class SnapshotUploader {
   /// The name of the storage system on this machine, if none is configured.
@@ -74,15 +77,20 @@ public final class SnapshotUploader {
   /// @param readBytes read from the snapshot
   /// @param sentBytes sent to the repository, after compression
   /// @param base the name of the backup whose blobs were reused; null for a full backup
+  /// @param warnings the damage that was found in other snapshots
   public record UploadResult(
-      VolumeBackup backup, long readBytes, long sentBytes, @Nullable String base) {}
+      VolumeBackup backup,
+      long readBytes,
+      long sentBytes,
+      @Nullable String base,
+      List<String> warnings) {}
 
   /// @param table complete, except for the slots of `toRead`
   private record UploadPlan(
       SlotTable table,
       List<VolumeRange> toRead,
       @Nullable Long unmodifiedBytes,
-      @Nullable String base) {}
+      @Nullable BackupImage base) {}
 
   /// @param inventory the source's inventory, which contains the snapshot
   /// @throws Refused if it is not a complete, read-only snapshot of at most 64 TiB
@@ -129,13 +137,17 @@ public final class SnapshotUploader {
 
   /// Creates the backup. If it exists, this only replaces its lost blobs and extends its retention.
   ///
+  /// @param applier records the damage that is found in the source
+  /// @throws Damaged if the snapshot's data is damaged
   /// @throws Busy if the repository is locked exclusively
-  public UploadResult upload(UploadOptions options, ProgressMonitor progress)
+  public UploadResult upload(
+      UploadOptions options, SnapshotCopier.ChangeApplier applier, ProgressMonitor progress)
       throws StorageSystemException {
     try (var writer = SnapshotWriter.open(repository, progress)) {
       var provenance = options.provenance();
       var plan = plan(writer, version -> provenance == null || provenance.isKnown().test(version));
-      var table = plan.table();
+      var warnings = checkBase(plan, applier, progress);
+var table = plan.table();
       long readBytes = VolumeRange.totalBytes(plan.toRead());
       SlotReader.read(
           ranges -> source.open(snapshot.uuid(), ranges, false),
@@ -156,13 +168,18 @@ public final class SnapshotUploader {
         writer.retain(saved, options.retention());
       }
       return new UploadResult(
-          VolumeBackup.of(saved).orElseThrow(), readBytes, writer.sentBytes(), plan.base());
+          VolumeBackup.of(saved).orElseThrow(),
+          readBytes,
+          writer.sentBytes(),
+          plan.base() == null ? null : plan.base().backup().name(),
+          warnings);
     }
   }
 
   private UploadPlan plan(SnapshotWriter writer, Predicate<BackupVersion> isKnown)
       throws StorageSystemException {
-    firstLayout.requireHeap();
+    DamageMark.checkIntact("back up", new VolumeNameResolver(inventory).address(snapshot).path(), snapshot.tags());
+firstLayout.requireHeap();
     var mapped =
         source.delta(snapshot.uuid(), null).alignedToSectors(snapshot.sizeBytes()).written();
     var unmodified = source.unmodifiedExtents(snapshot.uuid());
@@ -186,10 +203,34 @@ public final class SnapshotUploader {
       }
     }
     return new UploadPlan(
-        table,
-        VolumeRange.intersect(mapped, layout.rangesOf(toRead)),
-        unmodifiedBytes,
-        base.backup().name());
+        table, VolumeRange.intersect(mapped, layout.rangesOf(toRead)), unmodifiedBytes, base);
+  }
+
+  /// A slot that is read again still contains data of the base snapshot. If that has rotted, the
+  /// new blob would give the damage a valid checksum.
+  private List<String> checkBase(
+      UploadPlan plan, SnapshotCopier.ChangeApplier applier, ProgressMonitor progress)
+      throws StorageSystemException {
+    var base = plan.base();
+    if (base == null
+        || inventory
+            .pool(snapshot.pool())
+            .filter(pool -> pool.supports(StorageCapability.SCRUB))
+            .isEmpty()) {
+      return List.of();
+    }
+    var older = inventory.volume(base.backup().snapshotUuid()).orElseThrow();
+    var slots =
+        base.layout()
+            .slotsOf(
+                VolumeRange.intersect(plan.toRead(), source.delta(older.uuid(), null).written()));
+    var found = SnapshotScrubber.check(source, older, base, slots, applier, progress);
+    for (var volume : found.damaged()) {
+      if (volume.uuid().equals(snapshot.uuid()) ) {
+        throw DamageMark.refusal("back up", volume.name(), volume.damaged());
+      }
+    }
+    return found.warnings();
   }
 
   /// The backup closest in time whose snapshot still exists and whose list of blobs is intact.
@@ -220,10 +261,18 @@ public final class SnapshotUploader {
     return inventory
         .volume(backup.snapshotUuid())
         .filter(base -> base.isSnapshot() && base.readOnly() && base.pool().equals(snapshot.pool()))
+        .filter(SnapshotUploader::equalsItsBackups)
         .filter(base -> SnapshotCopier.originOf(base).equals(SnapshotCopier.originOf(snapshot)))
         .filter(base ->
             base.sizeBytes() == backup.sizeBytes() && base.sizeBytes() <= snapshot.sizeBytes())
         .isPresent();
+  }
+
+  /// A backup that was made before a repair may contain the damage, and one of a snapshot with
+  /// accepted damage lacks it.
+  private static boolean equalsItsBackups(Volume snapshot) {
+    return !snapshot.tags().contains(DamageMark.ACCEPTED)
+        && DamageMark.healedIn(snapshot.tags()).size() < DamageTracker.MAX_MARKS;
   }
 
   /// The slots that may differ from the base's backup. Its snapshot may have been made writable and
@@ -236,14 +285,10 @@ public final class SnapshotUploader {
       changed.or(layout.slotsOf(delta.written()));
       changed.or(layout.slotsOf(delta.emptied()));
     }
-    var unmodified = source.unmodifiedExtents(uuid);
-    boolean lostNoData =
-        Objects.equals(base.metadata().unmodifiedBytes(), VolumeRange.totalBytes(unmodified));
-    var suspect =
-        lostNoData
-            ? source.delta(uuid, null).written()
-            : List.of(new VolumeRange(0, layout.sizeBytes()));
-    changed.or(layout.slotsOf(VolumeRange.subtract(suspect, unmodified)));
+    changed.or(layout.slotsOf(SnapshotScrubber.possiblyWritten(source, uuid, base)));
+    changed.or(
+        layout.slotsOf(
+            DamageMark.ranges(DamageMark.healedIn(inventory.volume(uuid).orElseThrow().tags()))));
     if (base.layout().sizeBytes() < layout.sizeBytes()) {
       changed.set(layout.slotAt(base.layout().sizeBytes()), layout.slots());
     }

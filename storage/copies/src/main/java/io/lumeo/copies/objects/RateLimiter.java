@@ -45,10 +45,22 @@ public final class RateLimiter {
   public static RateLimiter of(long bytesPerSecond) throws InvalidArgument {
     if (bytesPerSecond < MIN_BYTES_PER_SECOND) {
       throw new InvalidArgument(
-          "the upload limit is too low; specify at least %s per second"
+          "the rate limit is too low; specify at least %s per second"
               .formatted(HumanFormat.bytes(MIN_BYTES_PER_SECOND)));
     }
     return new RateLimiter(bytesPerSecond, System::nanoTime, LockSupport::parkNanos);
+  }
+
+  /// The bytes that may pass in one second.
+  public long bytesPerSecond() {
+    return bytesPerSecond;
+  }
+
+  /// Waits until this many bytes may pass.
+  ///
+  /// @throws InterruptedIOException if the thread is interrupted
+  public void acquire(int bytes) throws InterruptedIOException {
+    await(reserve(bytes));
   }
 
   /// How many uploads may share this rate. If more did, none would complete for a long time, and an
@@ -63,7 +75,7 @@ public final class RateLimiter {
       @Override
       public int read(byte[] target, int offset, int length) throws IOException {
         int count = in.read(target, offset, Math.min(length, STEP_BYTES));
-        await(reserve(Math.max(0, count)));
+        acquire(Math.max(0, count));
         return count;
       }
     };

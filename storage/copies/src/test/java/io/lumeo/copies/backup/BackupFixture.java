@@ -66,7 +66,7 @@ final class BackupFixture {
 
   SnapshotUploader.UploadResult backUp(Volume snapshot) throws StorageSystemException {
     return new SnapshotUploader(host, host.contents(), snapshot, repository)
-        .upload(new SnapshotUploader.UploadOptions(snapshot.name(), null, null), QUIET);
+        .upload(new SnapshotUploader.UploadOptions(snapshot.name(), null, null), APPLIER, QUIET);
   }
 
   BackupImage image(String name) throws StorageSystemException {

@@ -88,7 +88,9 @@ class LargeBackupTest {
             "read "
                 + uploader
                     .upload(
-                        new SnapshotUploader.UploadOptions(name, null, null), BackupFixture.QUIET)
+                        new SnapshotUploader.UploadOptions(name, null, null),
+                        BackupFixture.APPLIER,
+                        BackupFixture.QUIET)
                     .readBytes());
       }
       System.out.println(

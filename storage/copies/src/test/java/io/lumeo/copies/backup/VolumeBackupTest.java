@@ -75,7 +75,7 @@ class VolumeBackupTest {
   void aManualBackupIsNotThePolicysWhichWouldExpire() throws Exception {
     var monday = it.snapshot("monday");
     new SnapshotUploader(it.host, it.host.contents(), monday, it.repository)
-        .upload(new SnapshotUploader.UploadOptions("monday", "p.to.offsite", null), QUIET);
+        .upload(new SnapshotUploader.UploadOptions("monday", "p.to.offsite", null), APPLIER, QUIET);
 
     assertThat(it.backUp(monday).backup().policy()).isNull();
   }

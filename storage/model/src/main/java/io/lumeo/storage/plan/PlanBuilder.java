@@ -7,6 +7,7 @@ import io.lumeo.storage.StorageSystemException.AlreadyExists;
 import io.lumeo.storage.StorageSystemException.InvalidArgument;
 import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.content.CloneBasedInspector;
+import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.naming.SnapshotAliasMapper;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
@@ -207,14 +208,27 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
 
   // --- shared rules
 
-  /// Applies [IncompleteCopyValidator]. Every driver calls this first.
+  /// Checks that the content of the volumes that a change uses is complete and intact. Every driver
+  /// calls this first.
   ///
   /// @throws Refused if the change uses an incomplete copy
-  public final void checkNoIncompleteCopy(Change change) throws StorageSystemException {
+  /// @throws StorageSystemException.Damaged if it would pass on known damage
+  public final void checkContent(Change change) throws StorageSystemException {
     for (var uuid : IncompleteCopyValidator.usedBy(change)) {
       var volume = volume(uuid);
       IncompleteCopyValidator.check(displayName(volume.name()), volume.tags());
     }
+    if (change instanceof Change.RollBack rollback) {
+      checkIntact("roll back to", rollback.snapshot());
+    } else if (change instanceof Change.CreateClone clone
+        && !CloneBasedInspector.isInspectionClone(clone)) {
+      checkIntact("clone", clone.source());
+    }
+  }
+
+  private void checkIntact(String action, String uuid) throws StorageSystemException {
+    var volume = volume(uuid);
+    DamageMark.checkIntact(action, "'%s'".formatted(displayName(volume.name())), volume.tags());
   }
 
   /// Checks that a deletion or a rollback may remove a volume.
@@ -366,6 +380,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
       throws StorageSystemException {
     var all = VolumeTags.withInherited(newTags(tags), volume(origin).tags());
     all.add(VolumeTags.origin(origin));
+    DamageMark.in(volume(origin).tags()).forEach(mark -> all.add(mark.tag()));
     return all;
   }
 

@@ -88,7 +88,7 @@ class PlanBuilderTest {
                 new Change.BeginCopy(
                     "p", "c", 512, snapshot("a", "s").uuid(), "far", "v", Instant.EPOCH, tags()));
     stored.put("c", new VolumeRef("c", "c", false, "v", copy.tags()));
-    assertThatThrownBy(() -> new Builder().checkNoIncompleteCopy(new Change.Trim("c")))
+    assertThatThrownBy(() -> new Builder().checkContent(new Change.Trim("c")))
         .hasMessageContaining("incomplete copy");
     trash().purge(new Change.Purge("c"));
     assertThat(stored).doesNotContainKey("c");

@@ -1,0 +1,249 @@
+package io.lumeo.copies.backup;
+
+import static io.lumeo.storage.content.MappedRange.UNIT_BYTES;
+
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.copies.objects.RateLimiter;
+import io.lumeo.copies.restic.BlobReader;
+import io.lumeo.copies.restic.ResticRepository;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageCapability;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.DamageMark;
+import io.lumeo.storage.content.MappedRange;
+import io.lumeo.storage.content.VolumeRange;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Scrubs one pool: compares every snapshot that has a backup with that backup's checksums. Data
+/// that a volume's snapshots share is read once. For one use.
+public final class PoolScrubber {
+  private final StorageSystem system;
+  private final Pool pool;
+  private final ScrubMode mode;
+  private final ProgressMonitor progress;
+  private final SnapshotScrubber scrubber;
+  private final Set<String> compared = new HashSet<>();
+
+  /// The [units][MappedRange#UNIT_BYTES] of the pool's data that were compared.
+  private final BitSet covered = new BitSet();
+
+  /// Those of them that equal a backup.
+  private final BitSet intact = new BitSet();
+
+  private @Nullable SlotTable previous;
+
+  private record Source(VolumeBackup backup, BlobReader blobs) {}
+
+  private interface UnitVisitor {
+    void visit(int slot, int dataUnit);
+  }
+
+  /// @param limiter limits the reads from the pool
+  /// @throws StorageSystemException.Unsupported if the pool does not support the mode
+  public PoolScrubber(
+      StorageSystem system,
+      Pool pool,
+      ScrubMode mode,
+      SnapshotCopier.ChangeApplier applier,
+      RateLimiter limiter,
+      ProgressMonitor progress)
+      throws StorageSystemException.Unsupported {
+    checkSupported(pool, mode);
+    this.system = system;
+    this.pool = pool;
+    this.mode = mode;
+    this.progress = progress;
+    scrubber =
+        new SnapshotScrubber(system, pool.uuid(), applier, mode.repairs(), limiter, progress);
+  }
+
+  /// Checks that a pool can be scrubbed in a mode.
+  ///
+  /// @throws StorageSystemException.Unsupported if not
+  public static void checkSupported(Pool pool, ScrubMode mode)
+      throws StorageSystemException.Unsupported {
+    if (!pool.supports(StorageCapability.SCRUB)) {
+      throw new StorageSystemException.Unsupported(
+          "cannot scrub %s: only Lumeo pools and LVM thin pools are compared with their backups; LumeoFS and Ceph scrub their data themselves"
+              .formatted(pool.name()));
+    }
+    if (mode.repairs() && !pool.supports(StorageCapability.REPAIR_DATA)) {
+      throw new StorageSystemException.Unsupported(
+          "cannot repair %s: only Lumeo pools can rewrite a shared block; scrub it without repairing, and restore the damaged volumes from a backup"
+              .formatted(pool.name()));
+    }
+  }
+
+  /// Runs the scrub. A repository or backup that cannot be read is reported and skipped.
+  ///
+  /// @param unavailable why other repositories could not be opened
+  /// @throws StorageSystemException if the pool is inaccessible, or the scrub is stopped
+  public ScrubReport run(List<ResticRepository> repositories, List<String> unavailable)
+      throws StorageSystemException {
+    scrubber.errors.addAll(unavailable);
+    var tracker = scrubber.tracker;
+    tracker.recheck();
+    var sources = sources(repositories);
+    var bySnapshot =
+        sources.stream().collect(Collectors.groupingBy(source -> source.backup().snapshotUuid()));
+    for (var snapshot :
+        tracker.volumes().stream()
+            .filter(Volume::isSnapshot)
+            .sorted(
+                Comparator.comparing(SnapshotCopier::originOf)
+                    .thenComparing(SnapshotCopier::takenAt))
+            .toList()) {
+      for (var uuid : SnapshotScrubber.sourcesOf(snapshot)) {
+        for (var source : bySnapshot.getOrDefault(uuid, List.of())) {
+          if (SnapshotScrubber.isComparable(snapshot, source.backup())) {
+            scrub(snapshot, source);
+          }
+        }
+      }
+    }
+    if (mode == ScrubMode.REPAIR_COPIES) {
+      repairCopies(sources);
+    }
+    var affected = tracker.affected();
+    if (mode == ScrubMode.ACCEPT) {
+      tracker.accept(scrubber.differing);
+    }
+    var inventory = system.basicInventory();
+    long coveredBytes = (long) covered.cardinality() * UNIT_BYTES;
+    return new ScrubReport(
+        system.name(),
+        inventory.nameOf(pool),
+        mode,
+        pool.supports(StorageCapability.REPAIR_DATA),
+        compared.size(),
+        coveredBytes,
+        Math.max(0, pool.data().usedBytes() - coveredBytes),
+        affected,
+        List.copyOf(scrubber.damagedBackups),
+        List.copyOf(scrubber.modified),
+        List.copyOf(scrubber.errors));
+  }
+
+  private List<Source> sources(List<ResticRepository> repositories)
+      throws StorageSystemException.Cancelled {
+    var sources = new ArrayList<Source>();
+    for (var repository : repositories) {
+      try {
+        var listing = BackupListing.read(repository);
+        scrubber.errors.addAll(listing.unreadable().values());
+        var blobs = BlobReader.open(repository, progress);
+        listing.backups().forEach(backup -> sources.add(new Source(backup, blobs)));
+      } catch (StorageSystemException.Cancelled stopped) {
+        throw stopped;
+      } catch (StorageSystemException failure) {
+        scrubber.errors.add(failure.getMessage());
+      }
+    }
+    return sources;
+  }
+
+  private void scrub(Volume snapshot, Source source) throws StorageSystemException {
+    try {
+      scrub(snapshot, BackupImage.open(source.blobs(), source.backup()));
+      compared.add(snapshot.uuid());
+    } catch (StorageSystemException.NotFound _) {
+      // Retention has deleted the snapshot meanwhile.
+    } catch (StorageSystemException.Damaged failure) {
+      scrubber.errors.add(failure.getMessage());
+    }
+  }
+
+  private void scrub(Volume snapshot, BackupImage image) throws StorageSystemException {
+    var table = image.table();
+    var unmapped = table.dataSlots();
+    var slots = new BitSet();
+    forEachUnit(
+        snapshot,
+        image,
+        (slot, unit) -> {
+          unmapped.clear(slot);
+          if (!intact.get(unit) || !hasPreviousChecksum(table, slot)) {
+            slots.set(slot);
+          }
+        });
+    slots.or(unmapped);
+    var result = scrubber.compare(snapshot, image, slots);
+    forEachUnit(
+        snapshot,
+        image,
+        (slot, unit) -> {
+          if (slots.get(slot)) {
+            intact.set(unit, result.intact().get(slot));
+          }
+          if (result.intact().get(slot) || result.damaged().get(slot)) {
+            covered.set(unit);
+          }
+        });
+    previous = table;
+    if (scrubber.tracker.marks(snapshot).stream()
+        .filter(mark -> !mark.good().equals(DamageMark.UNKNOWN))
+        .map(mark -> image.layout().slotAt(mark.range().offset()))
+        .anyMatch(slot -> !slots.get(slot) || result.intact().get(slot))) {
+      scrubber.reportDamaged(image.backup());
+    }
+  }
+
+  private boolean hasPreviousChecksum(SlotTable table, int slot) {
+    return previous != null
+        && slot < previous.layout().slots()
+        && previous.get(slot).equals(table.get(slot));
+  }
+
+  private void forEachUnit(Volume snapshot, BackupImage image, UnitVisitor visitor)
+      throws StorageSystemException {
+    var layout = image.layout();
+    system.mappings(
+        snapshot.uuid(),
+        new VolumeRange(0, layout.sizeBytes()),
+        mapped -> {
+          for (long at = mapped.offset();
+              at < Math.min(mapped.end(), layout.sizeBytes());
+              at += UNIT_BYTES) {
+            visitor.visit(
+                layout.slotAt(at),
+                Math.toIntExact((mapped.dataOffset() + at - mapped.offset()) / UNIT_BYTES));
+          }
+        });
+  }
+
+  /// The snapshot in which the damage was found may be gone, so this tries every backup of the
+  /// damaged volumes and their ancestors.
+  private void repairCopies(List<Source> sources) throws StorageSystemException {
+    var tracker = scrubber.tracker;
+    var inventory = system.basicInventory();
+    for (var volume : tracker.volumes()) {
+      var lineage = new HashSet<String>();
+      var uuid = volume.uuid();
+      while (!tracker.marks(volume).isEmpty() && lineage.add(uuid)) {
+        uuid = inventory.volume(uuid).map(SnapshotCopier::originOf).orElse(uuid);
+      }
+      for (var source : sources.reversed()) {
+        var backup = source.backup();
+        if (!tracker.marks(volume).isEmpty()
+            && (lineage.contains(backup.volumeUuid()) || lineage.contains(backup.snapshotUuid()))) {
+          try {
+            scrubber.repairCopies(volume, BackupImage.open(source.blobs(), backup));
+          } catch (StorageSystemException.Damaged failure) {
+            scrubber.errors.add(failure.getMessage());
+          }
+          tracker.recheck();
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,19 @@
+package io.lumeo.copies.backup;
+
+/// What a scrub does about the damage that it finds.
+public enum ScrubMode {
+  /// Records it.
+  CHECK,
+  /// Rewrites the damaged blocks of backed-up snapshots, for all volumes that share them.
+  REPAIR,
+  /// Also rewrites identical damage in blocks that were written later. Copy-on-write puts it there,
+  /// but a client might also have written these very bytes.
+  REPAIR_COPIES,
+  /// Declares the present content valid, so that it can be backed up, copied and cloned again.
+  ACCEPT;
+
+  /// Whether it writes to volumes.
+  public boolean repairs() {
+    return this == REPAIR || this == REPAIR_COPIES;
+  }
+}

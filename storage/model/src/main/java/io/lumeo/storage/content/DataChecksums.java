@@ -1,0 +1,68 @@
+package io.lumeo.storage.content;
+
+import io.lumeo.block.BlockDevice;
+import io.lumeo.block.StorageException;
+import io.lumeo.common.Sha256;
+import io.lumeo.common.text.UnitFormat;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/// Computes the checksums that a scrub compares: SHA-256 in hexadecimal, or [#UNREADABLE].
+public final class DataChecksums {
+  /// Stands for the checksum of data that the disk cannot read.
+  public static final String UNREADABLE = "unreadable";
+
+  private static final int FINGERPRINT_LENGTH = 16;
+
+  private DataChecksums() {}
+
+  /// The checksum of each sector.
+  public static List<String> ofSectors(byte[] data) {
+    return IntStream.range(0, data.length / UnitFormat.SECTOR_BYTES)
+        .map(sector -> sector * UnitFormat.SECTOR_BYTES)
+        .mapToObj(at -> Sha256.hex(Arrays.copyOfRange(data, at, at + UnitFormat.SECTOR_BYTES)))
+        .toList();
+  }
+
+  /// Reads a device's medium, and returns the checksum of each of the ranges' [#units].
+  ///
+  /// @throws StorageException if the device as a whole is unusable
+  public static List<String> read(BlockDevice device, List<VolumeRange> ranges, int unitBytes)
+      throws StorageException {
+    var checksums = new ArrayList<String>();
+    for (var unit : units(ranges, unitBytes)) {
+      var data = new byte[(int) unit.lengthBytes()];
+      try {
+        device.readUncached(unit.offset(), MemorySegment.ofArray(data));
+        checksums.add(Sha256.hex(data));
+      } catch (StorageException unusable) {
+        throw unusable;
+      } catch (IOException _) {
+        checksums.add(UNREADABLE);
+      }
+    }
+    return checksums;
+  }
+
+  /// Splits each range into units, of which its last may be shorter.
+  public static List<VolumeRange> units(List<VolumeRange> ranges, int unitBytes) {
+    var units = new ArrayList<VolumeRange>();
+    for (var range : ranges) {
+      for (long at = range.offset(); at < range.end(); at += unitBytes) {
+        units.add(new VolumeRange(at, Math.min(unitBytes, range.end() - at)));
+      }
+    }
+    return units;
+  }
+
+  /// Combines the checksums of consecutive sectors into one that is short enough for a tag.
+  public static String fingerprint(List<String> sectors) {
+    return sectors.contains(UNREADABLE)
+        ? UNREADABLE
+        : Sha256.hex(String.join("", sectors)).substring(0, FINGERPRINT_LENGTH);
+  }
+}
