@@ -155,6 +155,13 @@ trash:
   thin: 1d
   classic: 10m                       # slows writes to its origin until purged
 
+# Compares the pools that have backups with their checksums, to find bit rot.
+scrub:
+  enabled: true
+  schedule: H H * * H
+  zone: UTC
+  readLimit: 100MiB                  # per second
+
 # Scheduled trims, which return blocks freed by file systems to their pools.
 trim:
   - name: weekly

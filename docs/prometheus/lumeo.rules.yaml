@@ -790,6 +790,15 @@ groups:
           summary: "A mounted file system is waiting for its server: {{ $labels.object }} on {{ $labels.host }}"
           description: "Programs that use the file system hang, and continue when the server is reachable again."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
+      - alert: PoolDataDamaged
+        expr: "lumeo_problem{code=\"pool-data-damaged\"} >= 1"
+        labels:
+          severity: critical
+          threshold: "1"
+        annotations:
+          summary: "Data in pool {{ $labels.object }} on {{ $labels.host }} is damaged"
+          description: "The disk returns errors, or other data than was backed up. The affected volumes and snapshots cannot be backed up, copied, cloned or rolled back to until the damage is repaired or accepted."
+          next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: SettingIneffective
         expr: "lumeo_problem{code=\"setting-ineffective\"} >= 1"
         for: "120s"
@@ -1257,6 +1266,15 @@ groups:
           summary: "Backups of policy {{ $labels.policy }} on {{ $labels.host }} in {{ $labels.target }} are damaged"
           description: "The affected backups cannot be restored completely. Those whose snapshots still exist are uploaded again, and new backups do not use the damaged data."
           next_steps: "lumeo audit list --actor 'policy:{{ $labels.policy }}' --verb backup.verify # read-only\nCheck the repository's storage, verify all its backups, and forget those that stay damaged."
+      - alert: BackupOtherWriter
+        expr: "lumeo_backup_other_writer >= 1"
+        labels:
+          severity: warning
+          threshold: "1"
+        annotations:
+          summary: "Another installation has backed up the volumes of policy {{ $labels.policy }} on {{ $labels.host }} to {{ $labels.target }}"
+          description: "The pool or machine was copied, moved or recovered. Retention deletes none of the backups that the other one wrote."
+          next_steps: "lumeo policy show '{{ $labels.policy }}' # read-only\nIf the other installation is gone, adopt its backups; otherwise give one of the two another repository."
       - alert: BackupHoldsFillPool
         expr: "lumeo_backup_holds_pool_used_ratio >= 0.8"
         labels:

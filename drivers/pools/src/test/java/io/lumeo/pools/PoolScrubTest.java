@@ -225,11 +225,11 @@ class PoolScrubTest {
       pack = files.max(Comparator.comparingLong(file -> file.toFile().length())).orElseThrow();
     }
     var good = Files.readAllBytes(pack);
-var bad = good.clone();
-bad[SIZE / 4] ^= 1;
-bad[SIZE / 4 * 3] ^= 1;
-Files.delete(pack);
-Files.write(pack, bad);
+    var bad = good.clone();
+    bad[SIZE / 4] ^= 1;
+    bad[SIZE / 4 * 3] ^= 1;
+    Files.delete(pack);
+    Files.write(pack, bad);
     assertThat(scrub(ScrubMode.CHECK).errors()).isEmpty();
     flip(ROTTEN);
 

@@ -9,6 +9,7 @@ import io.lumeo.agent.runs.AutoExtendRun;
 import io.lumeo.agent.runs.BackupScheduler;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.ScheduledMaintenance;
+import io.lumeo.agent.runs.ScrubScheduler;
 import io.lumeo.agent.runs.SnapshotReplicator;
 import io.lumeo.agent.runs.SnapshotScheduler;
 import io.lumeo.alerts.MetricUnit;
@@ -74,6 +75,7 @@ final class HostWorker {
   private final ScheduledMaintenance maintenance;
   private final Supplier<SnapshotReplicator> replicators;
   private final Supplier<BackupScheduler> backups;
+  private final ScrubScheduler scrubs;
 
   /// Whether the previous agent's leftovers have been checked.
   private volatile boolean isReady;
@@ -126,6 +128,7 @@ final class HostWorker {
     this.maintenance = new ScheduledMaintenance(context);
     this.replicators = () -> new SnapshotReplicator(context, hosts);
     this.backups = () -> new BackupScheduler(context, hosts);
+    this.scrubs = new ScrubScheduler(context);
   }
 
   ManagedHost host() {
@@ -432,6 +435,10 @@ final class HostWorker {
                             .anyMatch(other -> other.repository().address().equals(address)),
                     seen -> uploads.round(address, seen)));
       }
+    }
+    if (!state.configuration().get().allRepositories().isEmpty()) {
+      // A scrub takes hours, and must not delay a backup.
+      rounds.put("scrubs", () -> transfer(_ -> false, scrubs::round));
     }
     return rounds;
   }

@@ -24,6 +24,8 @@ public record RecurringHostJob(Kind kind, String id) {
     BACKUP_PRUNE,
     /// Restoring a backup as a test.
     BACKUP_DRILL,
+    /// Comparing pools with their backups.
+    SCRUB,
     TRIM
   }
 

@@ -15,6 +15,7 @@ import io.lumeo.configuration.settings.OverProvisioningSettings;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.ReportSettings;
 import io.lumeo.configuration.settings.RepositorySettings;
+import io.lumeo.configuration.settings.ScrubSettings;
 import io.lumeo.configuration.settings.ServerSettings;
 import io.lumeo.configuration.settings.StateDatabaseSettings;
 import io.lumeo.configuration.settings.TrashSettings;
@@ -50,6 +51,7 @@ public record Configuration(
     List<RepositorySettings> repositories,
     List<PolicySettings> policies,
     TrashSettings trash,
+    ScrubSettings scrub,
     List<GrowthSettings> growth,
     OverProvisioningSettings overProvisioning,
     List<TrimSettings> trim,
@@ -86,6 +88,11 @@ public record Configuration(
               TrashSettings.SECTION,
               "1d for thin snapshots, 10m for classic snapshots",
               "how long expired snapshots stay in the trash")
+          .section(
+              "scrub",
+              ScrubSettings.SECTION,
+              "weekly, at 100MiB per second",
+              "scrubs of the pools that have backups")
           .list(
               "growth",
               GrowthSettings.SECTION,

@@ -228,6 +228,7 @@ class LayersTest {
                   "rest.operations",
                   Set.of(
                       "http",
+                      "copies.backup",
                       "cluster.driver",
                       "cluster.files",
                       "s3",

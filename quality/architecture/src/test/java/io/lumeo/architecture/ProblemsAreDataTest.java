@@ -46,6 +46,8 @@ class ProblemsAreDataTest {
             "DiskFullChangeRejector",
             "DirectoryObjectStore",
             "NodeSupervisor",
+            // So does dd.
+            "DeviceChecksumReader",
             // The message of an outbox entry is an ID.
             "AlertEngine");
   }

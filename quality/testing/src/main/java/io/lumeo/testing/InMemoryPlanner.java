@@ -1,7 +1,5 @@
 package io.lumeo.testing;
 
-import io.lumeo.thin.ThinPool;
-
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageCapability;

@@ -1,7 +1,5 @@
 package io.lumeo.testing;
 
-import io.lumeo.thin.ThinPool;
-
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
 import io.lumeo.storage.Inventory;

@@ -105,6 +105,10 @@ public final class CliCommandRegistry {
             "Back up volumes to an encrypted repository, and restore them.",
             () -> new BackupCommands(session)),
         new SubcommandDefinition(
+            "pool scrub",
+            "Find and repair bit rot with the checksums in backups.",
+            () -> new PoolScrubCommand(session)),
+        new SubcommandDefinition(
             "backup restore",
             "Restore a volume, a file, or a whole machine.",
             () -> new BackupRestoreCommand(session)),

@@ -41,6 +41,7 @@ public final class RestEndpointRegistry {
     var monitoring = new MonitoringService(managed);
     return join(
         new SnapshotEndpoints(systems),
+        new ScrubEndpoints(systems),
         new ForecastEndpoints(managed, systems, monitoring, version),
         policies,
         new PolicyChangeEndpoints(systems, policies),

@@ -113,7 +113,8 @@ public record BackupRun(SnapshotCopyRun audit, Optional<Configuration> configura
             JsonRecordMapper.with(
                 options,
                 "provenance",
-                new SnapshotUploader.Provenance(version, manifest.orElse(current), catalog::knows)), audit.applier(),
+                new SnapshotUploader.Provenance(version, manifest.orElse(current), catalog::knows)),
+            audit.applier(),
             progress);
     if (existing != null) {
       if (manifest.isEmpty() && !existing.id().equals(done.backup().id())) {

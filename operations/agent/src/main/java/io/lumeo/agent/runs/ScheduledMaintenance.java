@@ -79,7 +79,8 @@ public final class ScheduledMaintenance {
             COMPARISON,
             BACKUP_VERIFICATION,
             BACKUP_PRUNE,
-            BACKUP_DRILL -> {
+            BACKUP_DRILL,
+            SCRUB -> {
           // Their own schedulers handle these.
         }
       }

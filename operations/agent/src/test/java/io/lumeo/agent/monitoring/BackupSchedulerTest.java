@@ -7,6 +7,7 @@ import io.lumeo.agent.JobRunRecord;
 import io.lumeo.agent.runs.BackupScheduler;
 import io.lumeo.agent.runs.ManualPolicyRun;
 import io.lumeo.agent.runs.ResolvedPolicy;
+import io.lumeo.agent.runs.ScrubScheduler;
 import io.lumeo.agent.runs.SnapshotScheduler;
 import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.alerts.metrics.StorageMetrics;
@@ -177,6 +178,29 @@ class BackupSchedulerTest {
     pass(1, Duration.ofHours(1));
 
     assertThat(metric("lumeo_lv_backup_timestamp_seconds")).isZero();
+  }
+
+  @Test
+  void poolsWithBackupsAreScrubbedWeeklyByDefault() throws Exception {
+    configure("0 12 * * *", "");
+    var scrubs = new ScrubScheduler(place.on(AgentFixture.host(host)));
+    assertThat(scrubs.round(host.contents())).isEqualTo(Instant.MAX);
+    pass(1, Duration.ofDays(1));
+    assertThat(scrubs.round(host.contents())).isAfter(place.time.instant());
+    host.corruptShared(home, 0);
+    var unmounted = Files.move(disk, directory.resolve("unmounted"));
+    place.time.pass(Duration.ofDays(7));
+    assertThat(scrubs.round(host.contents())).isEqualTo(place.time.instant().plusSeconds(60));
+    Files.move(unmounted, disk);
+    place.time.pass(Duration.ofMinutes(1));
+
+    scrubs.round(host.contents());
+
+    assertThat(place.records("pool.scrub").getLast().entry().reason())
+        .contains("2 damaged, 0 repaired");
+    assertThat(scrubs.round(host.contents())).isAfter(place.time.instant());
+    pass(1, Duration.ofDays(1));
+    assertThat(sample("lumeo_backup_failed").because()).contains("its data is damaged");
   }
 
   @Test

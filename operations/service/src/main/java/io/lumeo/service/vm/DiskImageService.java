@@ -1,7 +1,5 @@
 package io.lumeo.service.vm;
 
-import io.lumeo.storage.content.DamageMark;
-
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.agent.runs.SnapshotCopyRun;
@@ -25,6 +23,7 @@ import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeTags;
@@ -142,7 +141,7 @@ public record DiskImageService(LocalServiceContext context) {
     var names = handle.resolverFactory().apply(system.basicInventory());
     var volume = IncompleteCopyValidator.check(names.volumeOrSnapshot(address.path()));
     DamageMark.checkIntact("export", address.path(), volume.tags());
-var partialName = ".lumeo-%016x.partial".formatted(context.random().nextLong());
+    var partialName = ".lumeo-%016x.partial".formatted(context.random().nextLong());
     // Another user may own the directory, so the file is never opened by name.
     try (var directory = TrustedDirectory.openParentOf(file);
         var pinned = directory.createPinned(partialName);

@@ -1,7 +1,5 @@
 package io.lumeo.copies.backup;
 
-import io.lumeo.storage.naming.VolumeNameResolver;
-
 import static io.lumeo.common.text.UnitFormat.SECTOR_BYTES;
 import static io.lumeo.storage.content.MappedRange.UNIT_BYTES;
 
@@ -12,6 +10,7 @@ import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.content.DataChecksums;
 import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.plan.Change;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -145,7 +144,7 @@ final class DamageTracker {
       return List.of();
     }
     var inventory = system.basicInventory();
-var names = new VolumeNameResolver(inventory);
+    var names = new VolumeNameResolver(inventory);
     return inventory.volumes().stream()
         .filter(volume -> seen.containsKey(volume.uuid()))
         .map(volume -> {

@@ -12,7 +12,6 @@ import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.content.MappedRange;
 import io.lumeo.storage.content.VolumeRange;
 import java.util.ArrayList;
@@ -190,12 +189,7 @@ public final class PoolScrubber {
           }
         });
     previous = table;
-    if (scrubber.tracker.marks(snapshot).stream()
-        .filter(mark -> !mark.good().equals(DamageMark.UNKNOWN))
-        .map(mark -> image.layout().slotAt(mark.range().offset()))
-        .anyMatch(slot -> !slots.get(slot) || result.intact().get(slot))) {
-      scrubber.reportDamaged(image.backup());
-    }
+    scrubber.checkBackup(snapshot, image, slot -> !slots.get(slot) || result.intact().get(slot));
   }
 
   private boolean hasPreviousChecksum(SlotTable table, int slot) {

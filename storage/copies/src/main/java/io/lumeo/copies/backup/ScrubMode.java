@@ -1,6 +1,6 @@
 package io.lumeo.copies.backup;
 
-/// What a scrub does about the damage that it finds.
+/// A scrub's response to the damage that it finds.
 public enum ScrubMode {
   /// Records it.
   CHECK,

@@ -1,7 +1,5 @@
 package io.lumeo.copies.backup;
 
-import java.util.LinkedHashSet;
-
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.common.ProgressMonitor;
@@ -27,11 +25,11 @@ import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -128,11 +126,12 @@ public final class SnapshotDownloader {
           && SnapshotScrubber.isComparable(present, backup)) {
         var slots = layout.slotsOf(target.delta(present.uuid(), null).written());
         var found = SnapshotScrubber.check(target, present, image, slots, applier, progress);
-found.damaged().forEach(one -> damaged.put(one.uuid(), one.damaged()));
-warnings.addAll(found.warnings());
+        found.damaged().forEach(one -> damaged.put(one.uuid(), one.damaged()));
+        warnings.addAll(found.warnings());
       }
     }
-    relatives.forEach(one -> damaged.putIfAbsent(one.uuid(), DamageMark.ranges(DamageMark.in(one.tags()))));
+    relatives.forEach(
+        one -> damaged.putIfAbsent(one.uuid(), DamageMark.ranges(DamageMark.in(one.tags()))));
     return List.copyOf(warnings);
   }
 

@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.IntPredicate;
 import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
@@ -62,7 +63,7 @@ final class SnapshotScrubber {
   /// @param damaged the slots that should have
   record Comparison(BitSet intact, BitSet damaged) {}
 
-record Findings(List<ScrubReport.AffectedVolume> damaged, List<String> warnings) {}
+  record CheckResult(List<ScrubReport.AffectedVolume> damaged, List<String> warnings) {}
 
   SnapshotScrubber(
       StorageSystem system,
@@ -79,7 +80,7 @@ record Findings(List<ScrubReport.AffectedVolume> damaged, List<String> warnings)
   }
 
   /// Compares some slots for a backup or a restore, and marks the damage.
-  static Findings check(
+  static CheckResult check(
       StorageSystem system,
       Volume snapshot,
       BackupImage image,
@@ -90,15 +91,20 @@ record Findings(List<ScrubReport.AffectedVolume> damaged, List<String> warnings)
     var scrubber =
         new SnapshotScrubber(
             system, snapshot.pool(), applier, false, RateLimiter.unlimited(), progress);
-    var _ = scrubber.compare(snapshot, image, slots);
-    var affected = scrubber.tracker.affected().stream().filter(volume -> !volume.damaged().isEmpty()).toList();
-var warnings = new ArrayList<>(scrubber.errors);
-affected.forEach(volume -> warnings.add("%s is damaged in the pool at %s".formatted(volume.name(), DamageMark.describe(volume.damaged()))));
-scrubber.damagedBackups.forEach(name -> warnings.add("backup %s was made from damaged data".formatted(name)));
-return new Findings(affected, warnings);
-}
+    scrubber.checkBackup(snapshot, image, scrubber.compare(snapshot, image, slots).intact()::get);
+    var affected =
+        scrubber.tracker.affected().stream().filter(volume -> !volume.damaged().isEmpty()).toList();
+    var warnings = new ArrayList<>(scrubber.errors);
+    affected.forEach(volume ->
+        warnings.add(
+            "%s is damaged in the pool at %s"
+                .formatted(volume.name(), DamageMark.describe(volume.damaged()))));
+    scrubber.damagedBackups.forEach(
+        name -> warnings.add("backup %s was made from damaged data".formatted(name)));
+    return new CheckResult(affected, warnings);
+  }
 
-/// Whether a snapshot is the one that was backed up, or a complete copy of it.
+  /// Whether a snapshot is the one that was backed up, or a complete copy of it.
   static boolean isComparable(Volume snapshot, VolumeBackup backup) {
     return sourcesOf(snapshot).contains(backup.snapshotUuid())
         && snapshot.kind() == Volume.Kind.THIN_SNAPSHOT
@@ -123,6 +129,14 @@ return new Findings(affected, warnings);
     var damaged = new BitSet();
     if (!differences.isEmpty()) {
       var written = possiblyWritten(snapshot, image);
+      for (var difference : differences) {
+        if (written.get(difference.slot())
+            && difference.actual().equals(DataChecksums.UNREADABLE)) {
+          errors.add(
+              "%s has read errors where its backup cannot replace the data; check the disk"
+                  .formatted(image.backup().name()));
+        }
+      }
       if (differences.removeIf(difference -> written.get(difference.slot()))) {
         modified.add(image.backup().name());
       }
@@ -239,7 +253,17 @@ return new Findings(affected, warnings);
     }
   }
 
-  void reportDamaged(VolumeBackup backup) {
+  /// Reports a backup that equals a snapshot in a slot with known damage.
+  void checkBackup(Volume snapshot, BackupImage image, IntPredicate isEqual) {
+    if (tracker.marks(snapshot).stream()
+        .filter(mark -> !mark.good().equals(DamageMark.UNKNOWN))
+        .mapToInt(mark -> image.layout().slotAt(mark.range().offset()))
+        .anyMatch(isEqual)) {
+      reportDamaged(image.backup());
+    }
+  }
+
+  private void reportDamaged(VolumeBackup backup) {
     damagedBackups.add("%s (%s)".formatted(backup.name(), backup.shortId()));
   }
 

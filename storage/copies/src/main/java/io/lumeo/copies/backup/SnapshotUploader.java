@@ -1,7 +1,5 @@
 package io.lumeo.copies.backup;
 
-import io.lumeo.storage.naming.VolumeNameResolver;
-
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.text.HumanFormat;
@@ -22,6 +20,7 @@ import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.Timeline;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -147,7 +146,7 @@ public final class SnapshotUploader {
       var provenance = options.provenance();
       var plan = plan(writer, version -> provenance == null || provenance.isKnown().test(version));
       var warnings = checkBase(plan, applier, progress);
-var table = plan.table();
+      var table = plan.table();
       long readBytes = VolumeRange.totalBytes(plan.toRead());
       SlotReader.read(
           ranges -> source.open(snapshot.uuid(), ranges, false),
@@ -178,8 +177,9 @@ var table = plan.table();
 
   private UploadPlan plan(SnapshotWriter writer, Predicate<BackupVersion> isKnown)
       throws StorageSystemException {
-    DamageMark.checkIntact("back up", new VolumeNameResolver(inventory).address(snapshot).path(), snapshot.tags());
-firstLayout.requireHeap();
+    DamageMark.checkIntact(
+        "back up", new VolumeNameResolver(inventory).address(snapshot).path(), snapshot.tags());
+    firstLayout.requireHeap();
     var mapped =
         source.delta(snapshot.uuid(), null).alignedToSectors(snapshot.sizeBytes()).written();
     var unmodified = source.unmodifiedExtents(snapshot.uuid());
@@ -226,7 +226,7 @@ firstLayout.requireHeap();
                 VolumeRange.intersect(plan.toRead(), source.delta(older.uuid(), null).written()));
     var found = SnapshotScrubber.check(source, older, base, slots, applier, progress);
     for (var volume : found.damaged()) {
-      if (volume.uuid().equals(snapshot.uuid()) ) {
+      if (volume.uuid().equals(snapshot.uuid())) {
         throw DamageMark.refusal("back up", volume.name(), volume.damaged());
       }
     }

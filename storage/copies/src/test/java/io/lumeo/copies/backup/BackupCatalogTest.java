@@ -108,6 +108,7 @@ class BackupCatalogTest {
                     null,
                     null,
                     new SnapshotUploader.Provenance(version, manifest, _ -> true)),
+                BackupFixture.APPLIER,
                 BackupFixture.QUIET)
             .backup();
 

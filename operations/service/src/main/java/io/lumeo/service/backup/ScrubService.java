@@ -1,0 +1,121 @@
+package io.lumeo.service.backup;
+
+import io.lumeo.agent.backup.ScrubRun;
+import io.lumeo.agent.runs.SnapshotCopyRun;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.settings.RepositorySettings;
+import io.lumeo.configuration.settings.ScrubSettings;
+import io.lumeo.copies.backup.BackupCatalog;
+import io.lumeo.copies.backup.PoolScrubber;
+import io.lumeo.copies.backup.ScrubMode;
+import io.lumeo.copies.backup.ScrubReport;
+import io.lumeo.copies.restic.RepositoryPassword;
+import io.lumeo.service.ProgressActivity;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.service.pool.PoolService;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// The entry point for scrubs, which compare a pool with the checksums in its backups.
+public record ScrubService(ServiceContext context) {
+  /// How to scrub.
+  ///
+  /// @param readLimit in bytes per second; null for the configured one
+  /// @param repositories empty for all that are configured or have received backups of the system
+  /// @param passwordFile for those of them that have no password configured; null to use
+  ///   `passwordCommand`, or else the environment
+  public record ScrubSpec(
+      ScrubMode mode,
+      @Nullable Long readLimit,
+      List<RepositoryOptions> repositories,
+      @Nullable Path passwordFile,
+      @Nullable String passwordCommand) {}
+
+  /// Scrubs a pool. Damage is a result, not a failure. A dry run only reports it.
+  ///
+  /// @param address its path may be empty if the system has only one thin pool
+  /// @throws StorageSystemException if the pool does not support the mode or is inaccessible
+  /// @throws IOException if the caller declines, or the configuration or the audit log is
+  ///   inaccessible
+  public ScrubReport scrub(StorageAddress address, ScrubSpec spec)
+      throws StorageSystemException, IOException {
+
+    var handle = context.open(address.system());
+    var host = handle.host();
+    var pool =
+        PoolService.find(
+            handle.resolverFactory().apply(host.system().basicInventory()),
+            address.path(),
+            Pool::isThin);
+    PoolScrubber.checkSupported(pool, spec.mode());
+    switch (spec.mode()) {
+      case CHECK, REPAIR -> {}
+      case REPAIR_COPIES ->
+          context.confirm(
+              "sectors that equal the damaged ones will be overwritten, even if a client wrote them");
+      case ACCEPT ->
+          context.confirm(
+              "all damage in %s will count as valid data, and can no longer be repaired"
+                  .formatted(pool.name()));
+    }
+    var configuration = context.findConfiguration(address.system());
+    long readLimit =
+        Objects.requireNonNullElse(
+            spec.readLimit(),
+            configuration.map(Configuration::scrub).orElseGet(ScrubSettings::defaults).readLimit());
+    context.requester().stop().arm();
+    try (var workspace = context.workspace(handle.configuration());
+        var progress = context.progress(ProgressActivity.TRANSFER)) {
+      var run =
+          new ScrubRun(
+              host,
+              new SnapshotCopyRun(workspace.changes(), workspace.recorder(), context.author()),
+              new BackupCatalog(context.stateDirectory(address.system()), context::warn),
+              context.secrets(),
+              context.time());
+      var repositories =
+          spec.repositories().isEmpty()
+              ? withPassword(
+                  run.repositories(
+                      configuration.map(Configuration::allRepositories).orElse(List.of())),
+                  spec)
+              : resolve(spec.repositories(), address.system());
+      context.requester().setAudited(true);
+      return run.scrub(pool, repositories, spec.mode(), readLimit, progress);
+    } finally {
+      context.refresh(host.name());
+    }
+  }
+
+  private List<RepositorySettings> resolve(List<RepositoryOptions> chosen, String system)
+      throws StorageSystemException, IOException {
+    var repositories = new ArrayList<RepositorySettings>();
+    for (var options : chosen) {
+      try (var session = options.open(context, system)) {
+        repositories.add(session.settings());
+      }
+    }
+    return repositories;
+  }
+
+  private List<RepositorySettings> withPassword(
+      List<RepositorySettings> repositories, ScrubSpec spec) throws StorageSystemException {
+    if (spec.passwordFile() == null && spec.passwordCommand() == null) {
+      return repositories;
+    }
+    var password =
+        RepositoryPassword.read(
+            spec.passwordFile(), spec.passwordCommand(), context.secrets()::variable);
+    return repositories.stream()
+        .map(
+            one -> one.password().isPresent() ? one : RepositoryOptions.withPassword(one, password))
+        .toList();
+  }
+}
