@@ -132,6 +132,7 @@ class LayersTest {
               entry(
                   "cluster.backup",
                   Set.of(
+                      "copies.backup",
                       "copies.objects",
                       "copies.restic",
                       "cluster.metadata",

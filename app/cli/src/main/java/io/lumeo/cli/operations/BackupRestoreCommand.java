@@ -265,10 +265,8 @@ final class BackupRestoreCommand implements Callable<Integer> {
   private SnapshotCopyDestination destination(
       LocalServiceContext context, String name, @Nullable String where)
       throws StorageSystemException, IOException {
-    return where == null
-        ? SnapshotCopyDestination.DEFAULT
-        : SnapshotCopyDestination.parse(
-            where, RemedyAction.RESTORE_BACKUP.of(repository, name), context.locator());
+    return SnapshotCopyDestination.parseOrDefault(
+        where, RemedyAction.RESTORE_BACKUP.of(repository, name), context);
   }
 
   private void printLost(Record report, String name, List<VolumeRange> lost) {

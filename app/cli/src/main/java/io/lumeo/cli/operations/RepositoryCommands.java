@@ -4,7 +4,6 @@ import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.CliConfigurationOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ResultPrinter.Column;
-import io.lumeo.copies.restic.RepositoryPassword;
 import io.lumeo.service.backup.BackupService;
 import io.lumeo.service.backup.RepositorySpec;
 import io.lumeo.service.backup.RepositoryView;
@@ -63,7 +62,7 @@ final class RepositoryCommands {
         RepositorySpec.of(
             name,
             address,
-            RepositoryPassword.read(password.passwordFile, password.passwordCommand, variables),
+            password.repository(address, null).password(variables),
             uploadLimit == null ? null : uploadLimit.bytes(),
             variables);
     var added = backups(options).addRepository(spec, options.reason);

@@ -7,12 +7,12 @@ import io.lumeo.common.text.YamlWriter;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.configuration.ConfigurationImporter;
-import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.copies.backup.RecoveryManifest;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.config.FileConfigurationStore;
 import io.lumeo.service.config.PoolConfigFiles;
+import io.lumeo.service.local.HostResolver;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
@@ -50,10 +50,8 @@ record ConfigurationRecovery(
     var importer = new ConfigurationImporter(manifest.configuration(), manifest.system());
     var host =
         target.needsPool()
-            ? new HostSettings(
-                LOCAL,
-                new HostSettings.LumeoPool(
-                    StorageAddress.directoryOf(target.system()).orElseThrow()))
+            ? HostResolver.inDirectory(
+                LOCAL, StorageAddress.directoryOf(target.system()).orElseThrow())
             : context.open(target.system()).host().settings();
     var directory =
         host.location().selectingDirectory().map(path -> path.toAbsolutePath().normalize());

@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -54,6 +55,14 @@ public record RepositoryOptions(
     return new RepositoryOptions(name, null, null, null, false, false);
   }
 
+  /// The password from these options, or else from restic's variables.
+  ///
+  /// @throws StorageSystemException if there is none, or it is unreadable
+  public String password(Function<String, Optional<String>> environment)
+      throws StorageSystemException {
+    return RepositoryPassword.read(passwordFile, passwordCommand, environment);
+  }
+
   /// Opens the repository's store with the configuration and catalog of a system. The caller closes
   /// it.
   RepositorySession open(ServiceContext context, String system)
@@ -65,10 +74,7 @@ public record RepositoryOptions(
                 .map(Configuration::allRepositories)
                 .orElse(List.of()));
     if (passwordFile != null || passwordCommand != null) {
-      settings =
-          withPassword(
-              settings,
-              RepositoryPassword.read(passwordFile, passwordCommand, context.secrets()::variable));
+      settings = withPassword(settings, password(context.secrets()::variable));
     }
     if (uploadLimit != null) {
       settings = JsonRecordMapper.with(settings, "uploadLimit", Optional.of(uploadLimit));

@@ -11,6 +11,7 @@ import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ServiceContext;
+import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.local.PoolDirectoryLocator;
 import io.lumeo.service.local.StorageSystemLocator;
 import io.lumeo.service.pool.NewPoolValidator;
@@ -20,6 +21,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /// The TARGET of `lumeo snapshot copy` and `lumeo migration start`: a directory, a configured name,
 /// or `HOST:[POOL]`.
@@ -77,6 +79,16 @@ public record SnapshotCopyDestination(String system, Optional<String> pool) {
           "invalid target '%s': expected HOST:GROUP/POOL".formatted(text));
     }
     return new SnapshotCopyDestination(system, Optional.of(pool).filter(name -> !name.isEmpty()));
+  }
+
+  /// Like [#parse], with [#DEFAULT] for null.
+  ///
+  /// @throws StorageSystemException if the system cannot be opened
+  /// @throws IOException if the target is unknown or cannot store snapshots
+  public static SnapshotCopyDestination parseOrDefault(
+      @Nullable String text, Remedy retry, LocalServiceContext context)
+      throws StorageSystemException, IOException {
+    return text == null ? DEFAULT : parse(text, retry, context.locator());
   }
 
   /// A bare word could also be a directory or an SSH host, so only a configured name is accepted.

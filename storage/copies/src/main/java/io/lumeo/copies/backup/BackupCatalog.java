@@ -30,8 +30,8 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// What one installation remembers about its backups: which repository is at an address, which
-/// backups it may delete, and their verifications.
+/// An installation's record of its backups: which repository is at an address, which backups it may
+/// delete, and their verifications.
 ///
 /// It is a file in the state directory, because a pool without a configuration has no state
 /// database. Losing it loses no backup: the installation then owns none until it adopts them. A
