@@ -25,8 +25,15 @@ public final class DeviceChecksumReader {
       throws StorageSystemException {
     var checksums = new ArrayList<String>();
     long position = 0;
+    boolean hasFailed = false;
     for (var unit : units) {
-      checksums.add(checksum(channel, position, position + unit.lengthBytes()));
+      var checksum = checksum(channel, position, position + unit.lengthBytes());
+      if (checksum.equals(DataChecksums.UNREADABLE) && !hasFailed) {
+        // The first error may belong to a later unit that was read ahead.
+        hasFailed = true;
+        checksum = checksum(channel, position, position + unit.lengthBytes());
+      }
+      checksums.add(checksum);
       position += unit.lengthBytes();
     }
     return checksums;

@@ -33,6 +33,9 @@ final class ExtentMappingDevice implements VolumeRangeChannel {
   private @Nullable DeviceStream readStream;
   private @Nullable DeviceStream writeStream;
 
+  /// On a read error `dd` drops its whole buffer, so afterwards it reads single sectors.
+  private boolean hasReadFailed;
+
   /// Removes the device and whatever else was set up for it.
   interface Cleanup extends AutoCloseable {
     @Override
@@ -98,7 +101,7 @@ final class ExtentMappingDevice implements VolumeRangeChannel {
           HostCommand.of(
                   "dd",
                   "if=" + device(),
-                  DD_BLOCK_SIZE,
+                  hasReadFailed ? "bs=" + UnitFormat.SECTOR_BYTES : DD_BLOCK_SIZE,
                   "skip=" + (PaddedDigest.LEADING_PAD_BYTES + position),
                   "count=" + (sizeBytes - position),
                   "iflag=skip_bytes,count_bytes,fullblock",
@@ -106,7 +109,13 @@ final class ExtentMappingDevice implements VolumeRangeChannel {
               .withTimeout(LvmPlanStep.LONG_TIMEOUT);
       readStream = DeviceStream.openForReading(host, read, position);
     }
-    return readStream.read(lengthBytes);
+    try {
+      return readStream.read(lengthBytes);
+    } catch (StorageSystemException.CommandFailed failure) {
+      hasReadFailed = true;
+      closeStreams();
+      throw failure;
+    }
   }
 
   /// Sequential writes share one `dd` process, which syncs before it exits.

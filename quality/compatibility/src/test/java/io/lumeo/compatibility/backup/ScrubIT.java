@@ -100,6 +100,7 @@ class ScrubIT {
       guest.shell(
           """
           dd if=/dev/urandom of=/dev/mapper/vg-pool_tdata bs=512 seek=1 count=1 oflag=direct
+          lvchange -ay -K vg/one # a later activation would restore the table
           set -- $(dmsetup table vg-pool_tdata)
           { echo "0 1280 linear $4 $5"; echo "1280 8 error"; echo "1288 $(($2 - 1288)) linear $4 $(($5 + 1288))"; } | dmsetup load vg-pool_tdata
           dmsetup resume vg-pool_tdata
