@@ -142,8 +142,8 @@ class AlertSettingsResolverTest {
     assertThat("db12").matches(matchers.get(1).value());
     assertThat("vg0/pg-1").matches(matchers.get(2).value());
     assertThat("vg0/pg-12").doesNotMatch(matchers.get(2).value());
-    assertThat("vg0/thin").matches(silence.get(1).matchers().get(1).value());
-    assertThat("thin").matches(silence.get(1).matchers().get(1).value());
+    assertThat("vg0/thin").matches(silence.get(1).matchers().getFirst().value());
+    assertThat("thin").matches(silence.get(1).matchers().getFirst().value());
     assertThat(silence.get(2).matchers()).hasSize(1);
     assertThat("PoolFailed").matches(silence.get(2).matchers().getFirst().value());
   }
