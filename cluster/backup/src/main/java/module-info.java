@@ -5,7 +5,7 @@ import org.jspecify.annotations.NullMarked;
 module io.lumeo.cluster.backup {
   requires transitive io.lumeo.cluster.metadata;
   requires transitive io.lumeo.cluster.network;
-  requires io.lumeo.copies;
+  requires transitive io.lumeo.copies;
   requires static transitive org.jspecify;
 
   exports io.lumeo.cluster.backup;

@@ -15,7 +15,7 @@ module io.lumeo.agent {
   requires transitive io.lumeo.storage;
   requires java.sql;
   requires java.xml;
-  requires io.lumeo.filesystem;
+  requires transitive io.lumeo.filesystem;
   requires io.lumeo.http;
   requires jdk.unsupported;
   requires static transitive org.jspecify;
