@@ -429,7 +429,7 @@ public final class SnapshotDownloader {
             } catch (Damaged e) {
               if (!isSalvaging) {
                 throw new Damaged(
-                    e.getMessage() + "; --salvage restores the rest",
+                    e.problem().detail() + "; --salvage restores the rest",
                     e,
                     e.problem().remedies().toArray(Remedy[]::new));
               }

@@ -30,7 +30,7 @@ final class ResponseSizeLimiter implements ExecutionInterceptor {
     private static final long serialVersionUID = 1;
 
     TruncatedException(@Nullable Throwable cause) {
-      super("the response was truncated", cause);
+      super(cause);
     }
   }
 
