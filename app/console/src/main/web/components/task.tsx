@@ -102,7 +102,12 @@ function notesOf({ verb, result }: Task): string[] {
 export function TaskProgress({ task }: { task: Task }) {
   const { t } = useMessages();
   if (task.state === 'running') {
-    return <progress aria-label={titleOf(task, t)} max={task.total || 1} value={task.total ? task.done : undefined} />;
+    return (
+      <>
+        <progress aria-label={titleOf(task, t)} max={task.total || 1} value={task.total ? task.done : undefined} />
+        {task.waiting && <p lang="en">{task.waiting}</p>}
+      </>
+    );
   }
   return task.problem ? <Failure problem={problemOf(task.problem)} /> : notesOf(task).map((note) => <p key={note} lang="en">{note}</p>);
 }

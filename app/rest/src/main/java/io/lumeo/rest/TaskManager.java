@@ -150,6 +150,7 @@ public final class TaskManager implements AutoCloseable {
             by.name(),
             null,
             null,
+            null,
             null);
     store.save(view);
     var task = new RunningTask(view);
@@ -273,8 +274,17 @@ public final class TaskManager implements AutoCloseable {
     }
 
     @Override
-    public boolean update(long done, long total) {
-      view = view.withProgress(done, total);
+    public synchronized void waiting(String reason) {
+      view = JsonRecordMapper.with(view, "waiting", reason);
+      events.publish(ServerEventBus.Type.TASK, view);
+    }
+
+    /// A caller that only polls for cancellation passes no amounts.
+    @Override
+    public synchronized boolean update(long done, long total) {
+      if (done > 0 || total > 0) {
+        view = view.withProgress(done, total);
+      }
       long now = System.nanoTime();
       if (now - publishedNanos >= PUBLISH_INTERVAL_NANOS) {
         publishedNanos = now;

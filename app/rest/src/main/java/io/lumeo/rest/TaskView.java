@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// @param plan the ID of its plan, which is resumed or rolled back after a crash; or null
 /// @param problem the error, or null
 /// @param result the response body of the request, or null
+/// @param waiting why a running task is held up, such as a request that it retries; or null
 public record TaskView(
     String id,
     String title,
@@ -27,7 +28,8 @@ public record TaskView(
     String by,
     @Nullable String plan,
     @Nullable ErrorResponse problem,
-    @Nullable Object result) {
+    @Nullable Object result,
+    @Nullable String waiting) {
   /// The state of a task.
   public enum State {
     RUNNING,
@@ -38,13 +40,25 @@ public record TaskView(
 
   TaskView withProgress(long nowDone, long nowTotal) {
     return new TaskView(
-        id, title, verb, object, state, nowDone, nowTotal, startedAt, endedAt, by, plan, problem,
-        result);
+        id,
+        title,
+        verb,
+        object,
+        state,
+        nowDone,
+        nowTotal,
+        startedAt,
+        endedAt,
+        by,
+        plan,
+        problem,
+        result,
+        nowDone == done ? waiting : null);
   }
 
   TaskView withOutcome(
       State end, Instant at, @Nullable ErrorResponse error, @Nullable Object value) {
     return new TaskView(
-        id, title, verb, object, end, done, total, startedAt, at, by, plan, error, value);
+        id, title, verb, object, end, done, total, startedAt, at, by, plan, error, value, null);
   }
 }

@@ -84,6 +84,11 @@ public record RequestContext(
     return progress.update(done, total);
   }
 
+  /// Reports why the work is held up.
+  public void reportWaiting(String reason) {
+    progress.waiting(reason);
+  }
+
   /// Links the request's task to its plan, so that recovering the plan after a crash ends the task
   /// too.
   public void linkPlan(String plan) {

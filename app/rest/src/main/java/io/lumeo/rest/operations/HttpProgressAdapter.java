@@ -21,6 +21,11 @@ final class HttpProgressAdapter implements CloseableProgressMonitor {
   }
 
   @Override
+  public void waiting(String reason) {
+    call.reportWaiting(reason);
+  }
+
+  @Override
   public boolean isCancelled() {
     return !call.reportProgress(done, total);
   }

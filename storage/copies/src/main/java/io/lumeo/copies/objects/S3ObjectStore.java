@@ -442,14 +442,18 @@ final class S3ObjectStore implements ObjectStore {
               || response.statusCode() == SERVICE_UNAVAILABLE
               || !code(response).isEmpty());
     }
-    return outage.hasAnswered()
-        || isTruncated(error); }
-
-private static boolean isTruncated(Throwable error) { return causes(error).stream()
-            .anyMatch(ResponseSizeLimiter.TruncatedException.class::isInstance);
+    return outage.hasAnswered() || isTruncated(error);
   }
 
-  private static String reason(RuntimeException error) { if (isTruncated(error)) { return "the response was truncated"; }
+  private static boolean isTruncated(Throwable error) {
+    return causes(error).stream()
+        .anyMatch(ResponseSizeLimiter.TruncatedException.class::isInstance);
+  }
+
+  private static String reason(RuntimeException error) {
+    if (isTruncated(error)) {
+      return "the response was truncated";
+    }
     return error instanceof S3Exception response
         ? "the server returned %d %s".formatted(response.statusCode(), code(response)).strip()
         : describe(causes(error).getLast());
