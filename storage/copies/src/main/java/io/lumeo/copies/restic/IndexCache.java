@@ -177,6 +177,10 @@ final class IndexCache implements AutoCloseable {
       }
     }
     execute("COMMIT");
+    if (!files.isEmpty()) {
+      // The log can be as large as the database, and the next process would read all of it.
+      execute("PRAGMA wal_checkpoint(TRUNCATE)");
+    }
   }
 
   @Override
