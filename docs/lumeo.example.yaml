@@ -249,6 +249,7 @@ server:
   listen: 0.0.0.0:9000
   names: [storage.example.com]
   proxies: [192.0.2.80]              # trusted reverse proxies
+  trustAdministrators: false         # they cannot add hooks or paths through the API
   tls:
     certificate: /etc/lumeo/server.crt
     key: /etc/lumeo/server.key

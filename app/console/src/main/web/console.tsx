@@ -5,7 +5,9 @@ import { useResource } from './api/live.ts';
 import type { Task } from './api/model.ts';
 import { AlertsPage, useActiveAlerts } from './pages/alerts.tsx';
 import { AuditPage } from './pages/audit.tsx';
+import { BackupsPage, RepositoryPage } from './pages/backups.tsx';
 import { ClusterPage, useClusters } from './pages/cluster.tsx';
+import { BackupFilesPage, SnapshotFilesPage } from './pages/file-browser.tsx';
 import { HostPage, HostsPage } from './pages/hosts.tsx';
 import { OverviewPage } from './pages/overview.tsx';
 import { ChangePassword } from './pages/password.tsx';
@@ -42,7 +44,7 @@ export function Console() {
 const GROUPS: (keyof Messages['pages'])[][] = [
   ['overview', 'alerts'],
   ['volumes', 'snapshots', 'pools', 'hosts', 'trash'],
-  ['policies', 'tasks', 'reports', 'audit'],
+  ['backups', 'policies', 'tasks', 'reports', 'audit'],
   ['settings'],
 ];
 
@@ -50,7 +52,9 @@ const PAGES: Record<keyof Messages['pages'] | 'clusters', (rest: string[]) => Re
   overview: () => <OverviewPage />,
   alerts: () => <AlertsPage />,
   volumes: ([system, id]) => (system && id ? <VolumePage what="volumes" system={system} id={id} /> : <VolumesPage />),
-  snapshots: ([system, id]) => (system && id ? <VolumePage what="snapshots" system={system} id={id} /> : <SnapshotsPage />),
+  snapshots: ([system, id, part, ...place]) =>
+    !system || !id ? <SnapshotsPage /> : part === 'files' ? <SnapshotFilesPage system={system} id={id} place={place} /> : <VolumePage what="snapshots" system={system} id={id} />,
+  backups: ([name, id, ...place]) => (!name ? <BackupsPage /> : id ? <BackupFilesPage repository={name} id={id} place={place} /> : <RepositoryPage name={name} />),
   pools: ([system, id]) => (system && id ? <PoolPage system={system} id={id} /> : <PoolsPage />),
   hosts: ([name]) => (name ? <HostPage name={name} /> : <HostsPage />),
   clusters: ([name, tab = 'status', prefix = '']) => (name ? <ClusterPage system={name} tab={tab} prefix={prefix} /> : <HostsPage />),

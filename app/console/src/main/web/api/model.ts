@@ -44,6 +44,11 @@ export type AuditRecord = Schemas['AuditView'];
 export type Configuration = Schemas['ConfigurationView'];
 export type ConfigError = Schemas['ConfigError'];
 export type ConfigurationVersion = Schemas['ConfigurationVersionView'];
+export type Repository = Schemas['RepositoryView'];
+export type Backup = Schemas['BackupView'];
+export type BackupList = Schemas['BackupList'];
+export type DirectoryListing = Schemas['DirectoryListing'];
+export type FileEntry = Schemas['FileEntry'];
 
 export type Role = Session['role'];
 export type Status = System['status'];

@@ -54,6 +54,7 @@ export function StartedTask() {
 }
 
 const LOOK_MILLIS = 1_000;
+const MAX_NOTES = 3;
 const GOODBYE_MILLIS = 4_000;
 
 function BegunTask({ id }: { id: string }) {
@@ -81,7 +82,7 @@ function BegunTask({ id }: { id: string }) {
   return (
     <div className={`begun-task ${state}`}>
       <Link href="/tasks">{titleOf(task, t)}</Link>
-      <span>{t.tasks.states[state]}</span>
+      <span>{damageOf(task).length > 0 ? t.backups.damaged : t.tasks.states[state]}</span>
       <TaskProgress task={task} />
       <StopTask task={task} />
       {state !== 'running' && (
@@ -93,9 +94,15 @@ function BegunTask({ id }: { id: string }) {
   );
 }
 
-/** Returns the notes of a canceled migration, which are shown nowhere else. The volume may have moved anyway. */
-function notesOf({ verb, result }: Task): string[] {
-  return verb === 'migration.cancel' ? ((result as Schemas['CancelledMigration'] | null)?.notes ?? []) : [];
+/** Returns what is shown nowhere else: damage, or the notes of a canceled migration, whose volume may have moved anyway. */
+function notesOf(task: Task): string[] {
+  return task.verb === 'migration.cancel' ? ((task.result as Schemas['CancelledMigration'] | null)?.notes ?? []) : damageOf(task).slice(0, MAX_NOTES);
+}
+
+/** The damage that a verification of backups has found. */
+export function damageOf({ verb, result }: Task): string[] {
+  const report = verb === 'backup.verify' || verb === 'repository.verify' ? (result as Schemas['VerificationReport'] | null) : null;
+  return report?.damage.map(({ message }) => message) ?? [];
 }
 
 /** Shows the progress or outcome of a task. */

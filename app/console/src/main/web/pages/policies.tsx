@@ -1,7 +1,7 @@
 import { useState } from 'react';
 import { usePreview } from '../api/preview.ts';
 import { refresh, useResource } from '../api/live.ts';
-import type { Alert, Policy, PolicyPreview, Retention, System, Volume } from '../api/model.ts';
+import type { Alert, Policy, PolicyPreview, Repository, Retention, System, Volume } from '../api/model.ts';
 import { change } from '../api/request.ts';
 import type { CalendarDay } from '../calendar.ts';
 import { calendarOf, longestFirst } from '../calendar.ts';
@@ -341,10 +341,12 @@ export function CreatePolicy({ volume, onClose }: Closing & { volume?: Located<V
   const [pattern, setPattern] = useState(volume?.uuid ?? '*');
   const [schedule, setSchedule] = useState('@hourly');
   const [typed, setKeep] = useState<string | null>(null);
+  const repositories = useResource<Repository[]>('/repositories').data?.filter(({ named }) => named) ?? [];
+  const [backup, setBackup] = useState('');
   const system = chosen ?? systems[0]?.name ?? '';
   const keep = typed ?? USUALLY_KEPT[schedule] ?? '7';
   const make = async (): Promise<void> => {
-    const { id } = await change<Policy>('POST', '/policies', { system, volumes: [pattern], schedule, keep: Number(keep) });
+    const { id } = await change<Policy>('POST', '/policies', { system, volumes: [pattern], schedule, keep: Number(keep), backups: backup === '' ? [] : [backup] });
     await refresh('/policies');
     go(to('policies', id));
   };
@@ -354,6 +356,9 @@ export function CreatePolicy({ volume, onClose }: Closing & { volume?: Located<V
       {!volume && <TextField label={t.pages.volumes} hint={t.policies.volumesHint} value={pattern} onChange={setPattern} />}
       <ScheduleField value={schedule} onChange={setSchedule} />
       <TextField label={t.policies.buckets.last} hint={t.policies.keepHint} value={keep} onChange={setKeep} />
+      {repositories.length > 0 && (
+        <Choice label={t.backups.backUpTo} value={backup} onChange={setBackup} of={[['', t.none], ...repositories.map(({ name }): [string, string] => [name, name])]} />
+      )}
     </Dialog>
   );
 }

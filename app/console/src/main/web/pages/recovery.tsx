@@ -6,8 +6,10 @@ import { Choice, Dialog, Opener, TextField } from '../components/dialog.tsx';
 import { Section } from '../components/page.tsx';
 import { PlanDialog } from '../components/plan-dialog.tsx';
 import { Command, Fact, Facts } from '../components/widgets.tsx';
+import { Link } from '../router.tsx';
+import { useSession } from '../session.tsx';
 import type { Located } from '../storage.ts';
-import { addressOf, commandOn, pathOf, quoted, useStorage } from '../storage.ts';
+import { addressOf, commandOn, pageOf, pathOf, quoted, useStorage } from '../storage.ts';
 import { useMessages } from '../messages/index.ts';
 import { useSnapshotChoice } from './changes.tsx';
 
@@ -28,12 +30,14 @@ const copyCommand = (system: System, snapshot: Volume): string => commandOn(syst
  */
 export function Recovery(props: RecoveryProps) {
   const { t } = useMessages();
+  const { may } = useSession();
   const [newest] = props.snapshots;
   if (!newest) {
     return null;
   }
   const actions = (
     <>
+      {may('administrator') && <Link href={`${pageOf(newest)}/files`}>{t.browser.browse}</Link>}
       <Opener label={t.recovery.getFile} needs="administrator" dialog={(onClose) => <GetFile {...props} onClose={onClose} />} />
       <Opener label={t.recovery.copy} needs="administrator" dialog={(onClose) => <Copy {...props} onClose={onClose} />} />
     </>

@@ -5,7 +5,7 @@ import { percent } from '../format.ts';
 import { Empty, Lines, Page } from '../components/page.tsx';
 import type { Tone } from '../components/widgets.tsx';
 import { State, Time } from '../components/widgets.tsx';
-import { StopTask, TaskProgress } from '../components/task.tsx';
+import { StopTask, TaskProgress, damageOf } from '../components/task.tsx';
 import { useMessages } from '../messages/index.ts';
 
 const STATES: Record<Task['state'], Tone> = {
@@ -23,21 +23,26 @@ export function TasksPage() {
   return (
     <Page title={t.pages.tasks} about={t.tasks.about}>
       <Lines of={newestFirst} empty={<Empty title={t.tasks.none} about={t.tasks.noneAbout} />}>
-        {(task) => (
-          <li key={task.id}>
-            <State tone={STATES[task.state]}>{t.tasks.states[task.state]}</State>
-            <div>
-              <strong>{titleOf(task, t)}</strong>
-              <TaskProgress task={task} />
-            </div>
-            <span>
-              {task.state === 'running' && task.total > 0 && `${percent(task.done, task.total)} · `}
-              {task.by} · <Time at={task.endedAt ?? task.startedAt} />
-            </span>
-            <StopTask task={task} />
-          </li>
-        )}
+        {(task) => <TaskLine key={task.id} task={task} />}
       </Lines>
     </Page>
+  );
+}
+
+export function TaskLine({ task }: { task: Task }) {
+  const { t } = useMessages();
+  return (
+    <li>
+      {damageOf(task).length > 0 ? <State tone="critical">{t.backups.damaged}</State> : <State tone={STATES[task.state]}>{t.tasks.states[task.state]}</State>}
+      <div>
+        <strong>{titleOf(task, t)}</strong>
+        <TaskProgress task={task} />
+      </div>
+      <span>
+        {task.state === 'running' && task.total > 0 && `${percent(task.done, task.total)} · `}
+        {task.by} · <Time at={task.endedAt ?? task.startedAt} />
+      </span>
+      <StopTask task={task} />
+    </li>
   );
 }

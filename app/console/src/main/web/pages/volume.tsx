@@ -16,6 +16,7 @@ import type { Located } from '../storage.ts';
 import { addressOf, at, commandOn, driveOf, find, isDirectory, pageOf, useStorage, useSystem } from '../storage.ts';
 import { useMessages } from '../messages/index.ts';
 import { AlertsOf } from './alerts.tsx';
+import { VolumeBackups } from './backups.tsx';
 import { Clone, Delete, GrowVolume, Rename, RollBack, SetReplicas, SetTags, Simple, TakeSnapshot, canGrow, canSnapshot, replicaOptions } from './changes.tsx';
 import { SpaceExplanation, canExplain } from './explanation.tsx';
 import { FileSystemSection } from './file-system.tsx';
@@ -108,6 +109,7 @@ function Details({ volume, all }: Of & { all: Located<Volume>[] }) {
           </ul>
         </Section>
       )}
+      {!volume.isSnapshot && <VolumeBackups volume={volume} />}
       {system && <Recovery system={system} snapshots={snapshots} />}
       {volume.isSnapshot && <RetentionSection snapshot={volume} />}
       {system && <Access volume={volume} system={system} />}

@@ -3,9 +3,16 @@ package io.lumeo.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.agent.backup.RepositorySession;
+import io.lumeo.alerts.channel.Secret;
+import io.lumeo.alerts.channel.SecretSource;
 import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.LocalCluster;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.configuration.SecretReader;
+import io.lumeo.configuration.settings.RepositorySettings;
+import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.copies.objects.ObjectStore;
 import io.lumeo.copies.objects.ObjectStores;
 import io.lumeo.copies.objects.RateLimiter;
@@ -14,6 +21,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -41,6 +49,39 @@ class BucketOverTlsTest {
       assertThatThrownBy(() -> list(byAddress, ours))
           .isInstanceOf(StorageSystemException.Denied.class)
           .hasMessageMatching("(?i).*is not trusted .*(subject ?alt|match).*");
+    }
+  }
+
+  @Test
+  void aRepositoryWithItsOwnKeyGetsNoCredentialsOfTheProcess() throws Exception {
+    var trusted = certificates("ours");
+    var variables =
+        Map.of(
+            "AWS_CA_BUNDLE",
+            trusted.resolve("authority.pem").toString(),
+            "AWS_ACCESS_KEY_ID",
+            "ambient",
+            "AWS_SESSION_TOKEN",
+            "ambient");
+    try (var server = new EmptyBucket(NodeCredentials.load(trusted))) {
+      var settings =
+          JsonRecordMapper.with(
+              RepositorySettings.at("s3:" + server.url() + "/backups"),
+              Map.of(
+                  "accessKeyId",
+                  Optional.of("own"),
+                  "secretAccessKey",
+                  Optional.of(new SecretSource.Written(Secret.of("secret")))));
+      try (var session =
+          new RepositorySession(
+              settings,
+              false,
+              new SecretReader(name -> Optional.ofNullable(variables.get(name))),
+              new BackupCatalog(directory, _ -> {}),
+              InstantSource.system())) {
+        assertThat(session.store().list("")).isEmpty();
+      }
+      assertThat(server.received()).contains("Credential=own/").doesNotContain("ambient");
     }
   }
 

@@ -10,6 +10,8 @@ import java.io.InputStreamReader;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.security.GeneralSecurityException;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 
@@ -25,6 +27,7 @@ final class EmptyBucket implements Closeable {
           + LISTING;
 
   private final ServerSocket server;
+  private final Queue<String> received = new ConcurrentLinkedQueue<>();
 
   /// @param node supplies the server certificate; node certificates are valid for `localhost`
   EmptyBucket(NodeCredentials node) throws IOException {
@@ -44,11 +47,17 @@ final class EmptyBucket implements Closeable {
     return "https://localhost:" + server.getLocalPort();
   }
 
+  /// The request lines and headers so far.
+  String received() {
+    return String.join("\n", received);
+  }
+
   private void serve() {
     while (!server.isClosed()) {
       try (var client = server.accept()) {
         var request = new BufferedReader(new InputStreamReader(client.getInputStream(), US_ASCII));
         for (var line = request.readLine(); line != null; line = request.readLine()) {
+          received.add(line);
           if (line.isEmpty()) {
             client.getOutputStream().write(ANSWER.getBytes(US_ASCII));
             break;

@@ -401,7 +401,9 @@ class HostChangesApiTest {
     api.refused(400, "cannot shrink", "PATCH", web, "{\"sizeBytes\": 4194304}");
     api.ask("PATCH", web, "{\"sizeBytes\": 4194304, \"shrink\": true}");
     api.ask("PATCH", web, "{\"quotaBytes\": 2097152}");
-    assertThat(api.ask("GET", web, "")).containsEntry("exclusiveBytes", null);
+    assertThat(api.ask("GET", web, ""))
+        .as("nothing is shared, so no scan is needed")
+        .containsEntry("exclusiveBytes", 0L);
     assertThat(api.ask("GET", web + "?usage=true", ""))
         .containsEntry("system", "own")
         .containsEntry("sizeBytes", 4 * MIB)

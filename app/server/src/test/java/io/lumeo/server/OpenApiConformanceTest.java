@@ -41,6 +41,9 @@ class OpenApiConformanceTest {
   private static final Pattern OF_CLUSTERS =
       Pattern.compile("/(cluster|nodes|explanation|s3-buckets|(?<=\\{system}/)files|keys)\\b");
 
+  /// Operations that need root and a file system, covered by `ConsoleInChromiumIT`.
+  private static final Pattern NEEDS_MOUNT = Pattern.compile("(snapshot|backup)}/(files|content)$");
+
   /// The order of requests: read, create, update, delete.
   private static final List<String> METHODS = List.of("GET", "POST", "PUT", "PATCH", "DELETE");
 
@@ -138,7 +141,9 @@ class OpenApiConformanceTest {
       var reply = ask(operation, valid, names);
       var isLacking =
           OF_HOSTS.contains(operation.toString()) || OF_CLUSTERS.matcher(operation.path()).find();
-      if (reply.status() != (isLacking ? 422 : operation.status())) {
+      if (NEEDS_MOUNT.matcher(operation.path()).find()
+          ? reply.status() / 100 != 4
+          : reply.status() != (isLacking ? 422 : operation.status())) {
         wrong.add("%s answered %d: %s".formatted(operation, reply.status(), reply.body()));
       }
       for (var flaw : document.flaws(operation, reply)) {

@@ -62,8 +62,10 @@ final class ServerFixture implements AutoCloseable {
   private final HttpClient client = HttpClient.newHttpClient();
   private final LumeoServer server;
   private final String owner;
+  private final Path directory;
 
   ServerFixture(Path directory) throws IOException {
+    this.directory = directory;
     var own = new PoolDirectoryConfig(directory);
     own.read();
     Files.writeString(own.file(), Files.readString(own.file()) + MORE + vouching());
@@ -314,6 +316,9 @@ final class ServerFixture implements AutoCloseable {
     names.put("rule", "spare");
     names.put("channel", "quiet");
     names.put("by", "anna");
+    names.put("repository", "vault");
+    names.put("address", addRepository().toString());
+    names.put("backup", backUp("db-empty"));
     names.put("user", "ada");
     names.put("password", PASSWORD);
     names.put("token", token("viewer", "").field("id"));
@@ -321,10 +326,31 @@ final class ServerFixture implements AutoCloseable {
     names.put("report", report.field("id"));
     names.put("alert", String.valueOf(alert.get("id")));
     names.put("remedy", remedyOf(alert));
-    names.put("version", "1");
+    names.put("version", create("GET", "/api/v1/configuration", "").field("version"));
     names.put("configuration", Json.writeString(text));
     names.put("task", beginTask());
     return names;
+  }
+
+  /// Adds the repository `vault` and returns its directory.
+  Path addRepository() throws IOException, InterruptedException {
+    var address = directory.resolve("vault");
+    create(
+        "POST",
+        "/api/v1/repositories",
+        Json.writeString(
+            Map.of("name", "vault", "address", address.toString(), "password", PASSWORD)));
+    return address;
+  }
+
+  /// Backs up a volume or snapshot to `vault` and returns the backup's ID.
+  String backUp(String volume) throws IOException, InterruptedException {
+    var reply =
+        create(
+            "POST",
+            "/api/v1/repositories/vault/backups",
+            Json.writeString(Map.of("system", "local", "volume", volume)));
+    return String.valueOf(Json.at(tree(reply.body()), "backup", "id"));
   }
 
   /// Waits for the pool metadata alert and its remedy.
@@ -356,7 +382,7 @@ final class ServerFixture implements AutoCloseable {
     return (Map<?, ?>) ((List<?>) tree(list.body())).getFirst();
   }
 
-  private void fill(String volume, long lengthBytes) throws IOException {
+  void fill(String volume, long lengthBytes) throws IOException {
     var socket = UnixDomainSocketAddress.of(server.nbdSocket().orElseThrow());
     try (var device = NbdClient.connect(socket, volume);
         var arena = Arena.ofConfined()) {

@@ -428,7 +428,8 @@ class ConfigurationReaderTest {
                 List.of(),
                 Optional.empty(),
                 Optional.empty(),
-                Optional.empty()));
+                Optional.empty(),
+                false));
     assertThat(SampleConfig.valid("server: {}").server())
         .isEqualTo(SampleConfig.valid("").server());
     var told =
@@ -454,7 +455,8 @@ class ConfigurationReaderTest {
                     new ServerSettings.ServedPool(
                         Path.of("/srv/p"),
                         new ServerSettings.TcpNbd(new ListenAddress("localhost", 10809)),
-                        Optional.of(Path.of("/run/nbd"))))));
+                        Optional.of(Path.of("/run/nbd")))),
+                false));
     assertThat(told.listen()).hasToString("[2001:db8::1]:443");
   }
 

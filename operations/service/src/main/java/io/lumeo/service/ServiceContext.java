@@ -178,6 +178,18 @@ public interface ServiceContext {
     }
   }
 
+  /// Rejects an action that would give a remote caller access to a host.
+  ///
+  /// @param action such as `change 'hosts'`
+  /// @throws IOException if the caller has no such access
+  default void requireHostAccess(String action) throws IOException {
+    if (!requester().hasHostAccess() && !configuration().server().trustAdministrators()) {
+      throw new StorageException.Denied(
+          "cannot %s through the API, because that gives access to the host; do it on the server, or set 'server.trustAdministrators' there"
+              .formatted(action));
+    }
+  }
+
   default void warn(String message) {
     requester().warn(message);
   }

@@ -60,6 +60,11 @@ public interface UserInteraction {
   /// @throws IOException if access is denied
   default void requireAccess(StorageAddress snapshot) throws IOException {}
 
+  /// Whether the caller already has this process's access to files and programs.
+  default boolean hasHostAccess() {
+    return true;
+  }
+
   /// Reports whether the service audits the outcome from now on, so that the caller does not.
   default void setAudited(boolean isAudited) {}
 

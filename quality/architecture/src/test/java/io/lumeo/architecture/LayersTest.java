@@ -230,6 +230,7 @@ class LayersTest {
                   Set.of(
                       "http",
                       "copies.backup",
+                      "copies.restic",
                       "cluster.driver",
                       "cluster.files",
                       "s3",

@@ -24,7 +24,19 @@ class ServiceLayerTest {
           "SilenceService.add",
           "SilenceService.end",
           "ForecastService.forecasts",
-          "DoctorService.examine");
+          "DoctorService.examine",
+          "BackupService.repositories",
+          "BackupService.addRepository",
+          "BackupService.list",
+          "BackupService.create",
+          "BackupService.verify",
+          "BackupService.restore",
+          "BackupService.forget",
+          "BackupService.prune");
+
+  /// Methods whose strings are names or addresses.
+  private static final List<String> RETURN_NAMES =
+      List.of("toString", "initialize", "trust", "forget");
 
   @Test
   void frontEndsNeverBuildAChange() {
@@ -105,7 +117,7 @@ class ServiceLayerTest {
             .flatMap(type -> type.getMethods().stream())
             .filter(method ->
                 method.getModifiers().contains(JavaModifier.PUBLIC)
-                    && !method.getName().equals("toString"));
+                    && !RETURN_NAMES.contains(method.getName()));
     assertThat(methods)
         .isNotEmpty()
         .noneMatch(method ->

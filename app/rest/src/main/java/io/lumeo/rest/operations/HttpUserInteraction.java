@@ -55,6 +55,12 @@ public record HttpUserInteraction(
     }
   }
 
+  /// Only the owner's token proves it: any administrator can create the owner's login link.
+  @Override
+  public boolean hasHostAccess() {
+    return call.caller().via() == CallerIdentity.AuthMethod.OWNER;
+  }
+
   static ChangeAuthor author(CallerIdentity caller) {
     return ChangeAuthor.manual(actor(caller), caller.name(), caller.from());
   }

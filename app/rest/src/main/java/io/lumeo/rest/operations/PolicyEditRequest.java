@@ -2,6 +2,7 @@ package io.lumeo.rest.operations;
 
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.PolicyChange;
+import io.lumeo.configuration.settings.RepositorySettings;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.stream.Stream;
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// @param schedule a cron expression, or `@hourly`, `@daily`, `@weekly`
 /// @param keep the number of latest snapshots to keep
 /// @param retention the retention counts, instead of `keep`
+/// @param backups named repositories to back up to, in addition to the present ones
 public record PolicyEditRequest(
     @Nullable String id,
     @Nullable String title,
@@ -24,11 +26,15 @@ public record PolicyEditRequest(
     @Nullable String zone,
     @Nullable Integer keep,
     PolicyView.@Nullable RetentionView retention,
-    @Nullable Boolean paused) {
+    @Nullable Boolean paused,
+    List<String> backups) {
 
   public PolicyEditRequest {
     if (keep != null && retention != null) {
       throw new IllegalArgumentException("specify 'keep' or 'retention', not both");
+    }
+    if (!backups.stream().allMatch(name -> name.matches(RepositorySettings.NAME_PATTERN))) {
+      throw new IllegalArgumentException("'backups' must list the names of repositories");
     }
     if (keep != null && keep < 1) {
       throw new IllegalArgumentException("'keep' must be at least 1");
@@ -52,6 +58,6 @@ public record PolicyEditRequest(
     if (counts.remove("deletedVolumeDays") instanceof Integer days) {
       counts.put("deletedVolumes", days == 0 ? "never" : days + "d");
     }
-    return new PolicyChange(List.of(), schedule, zone, title, keep, counts, paused);
+    return new PolicyChange(List.of(), schedule, zone, title, keep, counts, paused, backups);
   }
 }

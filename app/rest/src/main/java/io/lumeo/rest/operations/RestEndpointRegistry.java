@@ -42,6 +42,8 @@ public final class RestEndpointRegistry {
     return join(
         new SnapshotEndpoints(systems),
         new ScrubEndpoints(systems),
+        new BackupEndpoints(systems),
+        new FileBrowserEndpoints(systems),
         new ForecastEndpoints(managed, systems, monitoring, version),
         policies,
         new PolicyChangeEndpoints(systems, policies),

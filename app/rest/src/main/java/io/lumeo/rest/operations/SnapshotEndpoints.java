@@ -1,9 +1,7 @@
 package io.lumeo.rest.operations;
 
 import static io.lumeo.rest.operations.StorageSystemEndpoints.ref;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.lumeo.block.StorageException;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.HttpBodyType;
@@ -20,7 +18,6 @@ import io.lumeo.service.snapshot.SnapshotService;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.net.URLEncoder;
 import java.nio.file.Files;
 import java.util.List;
 import java.util.Optional;
@@ -36,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 final class SnapshotEndpoints implements EndpointGroup {
   private static final String SNAPSHOT = StorageSystemEndpoints.SYSTEM + "/snapshots/{snapshot}";
   private static final String BYTES = "application/octet-stream";
-  private static final int MAX_PATH_LENGTH = 4095;
+
   private final StorageSystemRegistry systems;
 
   /// The volume and target pool of each running copy: two would write to the same partial copy.
@@ -145,29 +142,22 @@ final class SnapshotEndpoints implements EndpointGroup {
   /// The file is copied to a private temporary file first, so that a failure has a status, a cut
   /// response shows by its length, and a slow client keeps nothing mounted.
   private ApiResponse download(RequestContext call) throws StorageSystemException, IOException {
-    var path = call.body(DownloadRequest.class).path();
-    if (path.isEmpty() || path.length() > MAX_PATH_LENGTH || !UTF_8.newEncoder().canEncode(path)) {
-      throw new StorageException.InvalidArgument(
-          "invalid 'path': expected a file path such as /etc/fstab");
-    }
+    var path = FileBrowserEndpoints.requireValidPath(call.body(DownloadRequest.class).path());
 
     var file = Files.createTempFile("lumeo-download-", "").toAbsolutePath();
     try {
       new SnapshotRestoreService(context(call)).download(ref(call).address(), path, file);
       var content = Files.newInputStream(file); // stays readable when the file is deleted
-      var name = URLEncoder.encode(path.substring(path.lastIndexOf('/') + 1), UTF_8);
-      return ApiResponse.streaming(
+      var response =
+          ApiResponse.streaming(
               BYTES,
+              Files.size(file),
               out -> {
                 try (content) {
                   content.transferTo(out);
                 }
-              })
-          .withHeader("Content-Length", Long.toString(Files.size(file)))
-          .withHeader(
-              "Content-Disposition",
-              "attachment; filename*=UTF-8''" + name.replace("+", "%20").replace("*", "%2A"))
-          .withHeader("Content-Security-Policy", "sandbox; default-src 'none'");
+              });
+      return FileBrowserEndpoints.asAttachment(response, path.substring(path.lastIndexOf('/') + 1));
     } finally {
       Files.delete(file);
     }

@@ -18,7 +18,8 @@ public record ServerSettings(
     List<InetAddress> proxies,
     Optional<Tls> tls,
     Optional<OidcSettings> oidc,
-    Optional<ServedPool> pool) {
+    Optional<ServedPool> pool,
+    boolean trustAdministrators) {
   private static final String ADDRESS =
       "(\\[[0-9A-Fa-f:.]+\\]|[A-Za-z0-9][A-Za-z0-9.-]*):[0-9]{1,5}";
   private static final ConfigScalarType<ListenAddress> LISTEN =
@@ -88,6 +89,11 @@ public record ServerSettings(
           .optional("tls", TLS, "the TLS certificate and key")
           .optional("oidc", OidcSettings.SECTION, "an OpenID Connect provider for login")
           .optional("pool", POOL, "the pool to export; also list it under 'hosts' to manage it")
+          .withDefault(
+              "trustAdministrators",
+              ConfigScalarTypes.BOOLEAN,
+              "false",
+              "whether administrators may name hosts, programs, files and environment variables through the API, which gives them the server's access to this machine")
           .withCheck(ServerSettings::checkTls);
 
   /// The server's TLS certificate and key.

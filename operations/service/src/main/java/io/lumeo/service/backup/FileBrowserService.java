@@ -15,8 +15,9 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.Closeable;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.InterruptedIOException;
+import java.io.OutputStream;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -26,6 +27,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.NavigableMap;
 import org.jspecify.annotations.Nullable;
@@ -71,15 +73,6 @@ public record FileBrowserService(ServiceContext context) {
   public record DirectoryListing(
       List<PartitionEntry> partitions, List<FileEntry> entries, boolean truncated) {}
 
-  /// Receives the content of a file.
-  @FunctionalInterface
-  public interface FileConsumer {
-    /// Reads the stream, which is closed afterwards.
-    ///
-    /// @throws IOException if it cannot be read or passed on
-    void accept(FileEntry file, InputStream content) throws IOException;
-  }
-
   private interface PathAction {
     void run(Path path) throws IOException;
   }
@@ -123,27 +116,34 @@ public record FileBrowserService(ServiceContext context) {
         partitions, entries.stream().limit(MAX_ENTRIES).toList(), entries.size() > MAX_ENTRIES);
   }
 
-  /// Reads a regular file.
+  /// Describes a regular file or a directory.
   ///
   /// @throws StorageSystemException if the snapshot or backup cannot be read
-  /// @throws IOException if the caller is not root, or there is no such file system or file
-  public void read(
-      FileSource source, @Nullable Integer partition, String path, FileConsumer consumer)
+  /// @throws IOException if the caller is not root, or there is no such regular file or directory
+  public FileEntry find(FileSource source, @Nullable Integer partition, String path)
       throws StorageSystemException, IOException {
-    withImage(
+    var found = new ArrayList<FileEntry>();
+    withRoot(source, partition, root -> found.add(entry(resolveContent(root, path))));
+    return found.getFirst();
+  }
+
+  /// Writes a regular file, or a directory as a tar archive in which links remain links.
+  ///
+  /// @throws StorageSystemException if the snapshot or backup cannot be read
+  /// @throws IOException if the caller is not root, or there is no such regular file or directory
+  public void write(FileSource source, @Nullable Integer partition, String path, OutputStream out)
+      throws StorageSystemException, IOException {
+    withRoot(
         source,
-        (device, sectorBytes) ->
-            withPath(
-                source,
-                TemporaryMount.partitions(device, sectorBytes),
-                partition,
-                path,
-                file -> {
-                  require(EntryType.FILE, file, path);
-                  try (var content = Files.newInputStream(file, LinkOption.NOFOLLOW_LINKS)) {
-                    consumer.accept(entry(file), content);
-                  }
-                }));
+        partition,
+        root -> {
+          var file = resolveContent(root, path);
+          if (Files.isDirectory(file)) {
+            archive(root, path, out);
+          } else {
+            Files.copy(file, out);
+          }
+        });
   }
 
   /// Copies a file or directory to this machine with its attributes, and returns its new path. It
@@ -237,6 +237,53 @@ public record FileBrowserService(ServiceContext context) {
     }
   }
 
+  private static void archive(Path root, String path, OutputStream out) throws IOException {
+    var tar =
+        new ProcessBuilder(
+                "tar",
+                "--create",
+                "--file=-",
+                "--sparse",
+                "--numeric-owner",
+                "--null",
+                "--no-unquote",
+                "--files-from=-")
+            .directory(root.toFile())
+            .redirectError(ProcessBuilder.Redirect.DISCARD);
+    tar.environment().remove("TAR_OPTIONS"); // they could make it follow links
+    var process = new ExternalToolRunner().start("tar", tar);
+    try (var archive = process.getInputStream()) {
+      try (var names = process.getOutputStream()) {
+        names.write(("./" + path.replaceFirst("^/+", "") + "\0").getBytes(StandardCharsets.UTF_8));
+      }
+      archive.transferTo(out);
+      if (process.onExit().join().exitValue() != 0) {
+        throw new StorageException.Failed(
+            "cannot read all files in %s; verify the snapshot or backup"
+                .formatted(HumanFormat.sanitize(path)));
+      }
+    } finally {
+      process.destroyForcibly().onExit().join();
+    }
+  }
+
+  private void withRoot(FileSource source, @Nullable Integer partition, PathAction action)
+      throws StorageSystemException, IOException {
+    withImage(
+        source,
+        (device, sectorBytes) ->
+            withPath(
+                source, TemporaryMount.partitions(device, sectorBytes), partition, "/", action));
+  }
+
+  private static Path resolveContent(Path root, String path) throws IOException {
+    var file = resolve(root, path);
+    if (entry(file).type() != EntryType.DIRECTORY) {
+      require(EntryType.FILE, file, path);
+    }
+    return file;
+  }
+
   private void withImage(FileSource source, BackupAccessService.ImageAction action)
       throws StorageSystemException, IOException {
     AttachmentService.requireRoot();
@@ -278,7 +325,7 @@ public record FileBrowserService(ServiceContext context) {
             "the path %s is invalid, or leads through '..' or a symbolic link; specify the real path"
                 .formatted(HumanFormat.sanitize(path)));
       }
-      current = current.resolve(part);
+      current = part.isEmpty() ? current : current.resolve(toFileName(part));
       if (!Files.exists(current, LinkOption.NOFOLLOW_LINKS)) {
         throw new StorageException.NotFound(
             "%s does not exist in the volume; paths start at the root of its file system, not at its mount point"
@@ -299,11 +346,26 @@ public record FileBrowserService(ServiceContext context) {
     var found = Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
     var special = found.isSymbolicLink() ? EntryType.SYMLINK : EntryType.OTHER;
     return new FileEntry(
-        String.valueOf(file.getFileName()),
+        nameOf(file),
         found.isDirectory()
             ? EntryType.DIRECTORY
             : found.isRegularFile() ? EntryType.FILE : special,
         found.size(),
         found.lastModifiedTime().toInstant());
+  }
+
+  /// Names are UTF-8 even if this process runs in the C locale, where only a URI can carry their
+  /// bytes.
+  private static Path toFileName(String name) {
+    var escaped = HexFormat.of().withPrefix("%").formatHex(name.getBytes(StandardCharsets.UTF_8));
+    return Path.of(URI.create("file:///" + escaped)).getName(0);
+  }
+
+  /// The inverse of [#toFileName]. The name is put under a file, because `toUri` would follow a
+  /// link.
+  private static String nameOf(Path file) {
+    var path =
+        Path.of("/dev/null").resolve(file.getName(file.getNameCount() - 1)).toUri().getPath();
+    return path.substring(path.lastIndexOf('/') + 1);
   }
 }

@@ -25,6 +25,11 @@ import java.util.stream.Stream;
 record RepositoryConfigEditor(ServiceContext context) {
   RepositoryView add(RepositorySpec spec, String reason)
       throws StorageSystemException, IOException {
+    if (!ObjectStores.isBucket(spec.address())) {
+      context.requireHostAccess("add a repository in a directory");
+    } else if (spec.accessKeyId() == null) {
+      context.requireHostAccess("add a bucket without its own access key");
+    }
     var store = context.configurationStore("");
     var state = store.read().state();
     var secrets = state.resolve("repository-%016x".formatted(context.random().nextLong()));

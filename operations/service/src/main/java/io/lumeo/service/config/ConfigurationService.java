@@ -6,6 +6,7 @@ import io.lumeo.configuration.ConfigurationDiff;
 import io.lumeo.configuration.ConfigurationHistory;
 import io.lumeo.configuration.ConfigurationHistory.Version;
 import io.lumeo.configuration.ConfigurationReader;
+import io.lumeo.configuration.HostAccessSettings;
 import io.lumeo.configuration.syntax.ConfigError;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.problem.RemedyAction;
@@ -62,8 +63,8 @@ public record ConfigurationService(ServiceContext context) {
     var store = store();
     synchronized (store.monitor()) {
       var sources = withMainFile(text);
+      validate(store, sources);
       if (context.dryRun()) {
-        store.parse(sources);
         return view(sources, 0);
       }
       return view(sources, store.replace(store.sources(), sources, reason).number());
@@ -114,7 +115,7 @@ public record ConfigurationService(ServiceContext context) {
     var store = store();
     return withHistory(history -> {
       var sources = sources(history, number);
-      store.parse(sources);
+      validate(store, sources);
       if (context.dryRun()) {
         return sources.equals(sources(history, latest(history)))
             ? Optional.of(history.versions().getFirst())
@@ -125,6 +126,17 @@ public record ConfigurationService(ServiceContext context) {
         return Optional.of(store.rollBack(number, history, reason));
       }
     });
+  }
+
+  private void validate(ConfigurationStore store, List<ConfigSourceFile> sources)
+      throws IOException {
+    store.parse(sources);
+    if (!context.requester().hasHostAccess()) {
+      var added = HostAccessSettings.added(store.sources(), sources);
+      if (!added.isEmpty()) {
+        context.requireHostAccess("change '%s'".formatted(String.join("', '", added)));
+      }
+    }
   }
 
   private interface HistoryQuery<T> {

@@ -92,7 +92,8 @@ final class KeyFileCodec {
     return Optional.of(new ResticKey(material.toByteArray()));
   }
 
-  private static ResticKey derive(String password, byte[] salt, ScryptCost cost) {
+  /// One at a time: each takes 32 MiB or more, and any viewer can make a server list a repository.
+  private static synchronized ResticKey derive(String password, byte[] salt, ScryptCost cost) {
     return new ResticKey(
         SCrypt.generate(
             password.getBytes(UTF_8), salt, cost.n(), cost.r(), cost.p(), ResticKey.BYTES));

@@ -1,0 +1,124 @@
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect } from 'vitest';
+import type { Volume } from '../../main/web/api/model.ts';
+import { LOCAL, PASSWORD, api, createVolume } from './api.ts';
+import { DESK, PHONE, Visit, test } from './visit.ts';
+
+/** The life of a backup, in the order of the tests. */
+
+const directory = mkdtempSync(join(tmpdir(), 'backups-'));
+const image = join(directory, 'ext4');
+const vault = join(directory, 'vault');
+const LETTER = '<script>hacked=1</script>';
+const NAME = '合同 #1 + 50% & more.html';
+
+const addressOf = async (volume: string): Promise<string> => (await api<Volume>('GET', `${LOCAL}/volumes/${volume}`)).address ?? '';
+
+beforeAll(async () => {
+  const files = join(directory, 'files');
+  mkdirSync(join(files, 'letters'), { recursive: true });
+  writeFileSync(join(files, 'letters', NAME), LETTER);
+  symlinkSync('/etc/passwd', join(files, 'letters', 'passwd'));
+  symlinkSync('/etc', join(files, 'etc'));
+  execFileSync('mkfifo', [join(files, 'pipe')]);
+  execFileSync('mkfs.ext4', ['-q', '-d', files, image, '8M']);
+  await createVolume('office', 8 * 2 ** 20);
+  execFileSync('qemu-img', ['convert', '-n', '-f', 'raw', '-O', 'raw', image, await addressOf('office')]);
+  await api('POST', `${LOCAL}/snapshots`, { name: 'office-monday', origin: 'office' });
+  await api('POST', '/repositories', { name: 'vault', address: vault, password: PASSWORD });
+});
+
+afterAll(() => rmSync(directory, { recursive: true }));
+
+async function inspect(visit: Visit, name: string): Promise<void> {
+  await visit.settled();
+  const pictures = process.env['LUMEO_PICTURES'];
+  if (pictures) {
+    await visit.page.getByText(vault).evaluateAll((all, real) => all.forEach((one) => (one.textContent = one.textContent.replace(real, '/mnt/backup'))), vault);
+    await visit.page.screenshot({ path: join(pictures, `${name}.png`) });
+  }
+  expect(await visit.barriers()).toEqual([]);
+  await visit.look(PHONE);
+  expect(await visit.overhang()).toBe(0);
+  await visit.look(DESK);
+}
+
+test('an operator backs up and verifies a volume, but cannot read or delete the backup', async ({ browser }) => {
+  const visit = await Visit.signedIn(browser, 'operator');
+  const { page } = visit;
+  await visit.go('/volumes/local/office');
+  await page.getByRole('button', { name: 'Back up now' }).click();
+  await visit.confirm('Back up');
+  const backups = page.getByRole('region', { name: 'Backups', exact: true });
+  await backups.getByText('Not verified').waitFor();
+  await backups.getByRole('button', { name: /^Verify: / }).click();
+  await backups.getByText('1 of 1 verified').waitFor();
+  expect(await backups.getByText(/^(Restore|Delete|Browse files)$/).count()).toBe(0);
+  await page.goto('/backups');
+  await page.getByText('1 of 1 verified').first().waitFor();
+  await inspect(visit, 'backups');
+  await visit.end();
+});
+
+test('files and directories are downloaded from a backup and a snapshot', async ({ browser }) => {
+  const visit = await Visit.signedIn(browser, 'administrator');
+  const { page } = visit;
+  const save = async (name: string) => (await Promise.all([page.waitForEvent('download'), page.getByRole('link', { name }).click()]))[0];
+  for (const start of ['/snapshots/local/office-monday', '/backups/vault']) {
+    await visit.go(start);
+    await page.getByRole('link', { name: /^Browse files/ }).click();
+    const archive = await save('Download as tar: letters');
+    expect(execFileSync('tar', ['-tvf', await archive.path()], { encoding: 'utf8' })).toContain('passwd -> /etc/passwd');
+    await page.getByRole('link', { name: 'letters/' }).click();
+    const file = await save(`Download: ${NAME}`);
+    expect(file.suggestedFilename()).toBe(NAME);
+    expect(readFileSync(await file.path(), 'utf8')).toBe(LETTER);
+  }
+  await inspect(visit, 'backup-files');
+  expect(JSON.stringify(await api('GET', '/audit'))).toContain(NAME);
+  await visit.end();
+});
+
+test.for(['files?path=/etc', 'files?path=/etc/.', 'files?path=/..', 'content?path=/etc/', 'content?path=/etc/passwd', 'content?path=/letters/passwd', 'content?path=/pipe'])(
+  '%s does not reach the server',
+  (request) => expect(api('GET', `${LOCAL}/snapshots/office-monday/${request}`)).rejects.toThrow(': 400 '),
+);
+
+test('a backup is restored; damage and a missing disk are shown; and everything is removed', async ({ browser }) => {
+  const visit = await Visit.signedIn(browser, 'administrator');
+  const { page } = visit;
+  await visit.go('/backups/vault');
+  await inspect(visit, 'repository');
+  await page.getByRole('button', { name: /^Restore: / }).click();
+  await visit.confirm('Restore');
+  execFileSync('qemu-img', ['compare', '-f', 'raw', '-F', 'raw', image, await addressOf('office-restored')]);
+
+  execFileSync('find', [join(vault, 'data'), '-type', 'f', '-delete']);
+  await page.getByRole('button', { name: /^Verify all/ }).click();
+  await page.getByText('1 of 1 damaged').waitFor();
+  await page.getByRole('button', { name: /^Delete: / }).click();
+  await page.getByRole('dialog').getByRole('textbox').fill('office');
+  await visit.confirm('Delete');
+  await page.getByText('No backups').waitFor();
+  await page.getByRole('button', { name: 'Free space' }).click();
+  await visit.confirm('Free space');
+
+  renameSync(vault, `${vault}-unplugged`);
+  await page.goto('/backups');
+  await page.getByText('Unavailable').waitFor();
+  await visit.go('/backups/vault');
+  await page.getByRole('button', { name: 'Remove' }).click();
+  await visit.confirm('Remove');
+  await page.getByText('No repository yet').waitFor();
+
+  await page.getByRole('button', { name: 'Add repository' }).click();
+  for (const [label, value] of Object.entries({ Name: 'disk', Address: vault, Password: PASSWORD, 'Repeat the password': PASSWORD })) {
+    await page.getByLabel(label, { exact: true }).fill(value);
+  }
+  await page.getByRole('button', { name: 'Save' }).click();
+  await page.getByRole('dialog').getByText(/gives access to the host/).waitFor();
+  await visit.end(/40[34] \(/);
+});

@@ -1,0 +1,187 @@
+package io.lumeo.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.common.json.Json;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Backups over REST.
+class BackupApiTest {
+  private static final String REPOSITORIES = "/api/v1/repositories";
+  private static final String VAULT = REPOSITORIES + "/vault";
+
+  @TempDir Path directory;
+  private ServerFixture server;
+  private Path vault;
+
+  @BeforeEach
+  void serve() throws Exception {
+    server = new ServerFixture(directory);
+    vault = server.addRepository();
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    server.close();
+  }
+
+  @Test
+  void damageShowsInTheListAndNoResponseHasThePassword() throws Exception {
+    server.fill("vol0", 1 << 20);
+    var id = server.backUp("vol0");
+    assertThat(server.own("POST", VAULT + "/verify", "").field("damage")).isEqualTo("[]");
+    assertThat(server.own("GET", VAULT + "/backups", "").body()).contains("\"damaged\":false");
+    try (var files = Files.walk(vault.resolve("data"))) {
+      for (var pack : files.filter(Files::isRegularFile).toList()) {
+        Files.delete(pack);
+      }
+    }
+
+    assertThat(server.own("POST", VAULT + "/backups/" + id + "/verify", "").field("damage"))
+        .contains(id);
+
+    assertThat(server.own("GET", VAULT + "/backups", "").body()).contains("\"damaged\":true");
+    assertThat(server.own("GET", "/api/v1/systems/local/volumes/vol0", "").field("backedUpAt"))
+        .isEqualTo("null");
+    for (var path :
+        List.of(
+            "repositories", "audit", "tasks", "configuration", "configuration/versions/2/diff")) {
+      var reply = server.own("GET", "/api/v1/" + path, "");
+      assertThat(reply.status()).isEqualTo(200);
+      assertThat(reply.body()).doesNotContain(ServerFixture.PASSWORD);
+    }
+  }
+
+  /// A backup that ends before the cancellation arrives is repeated.
+  @Test
+  void aBackupIsATaskThatCanBeCanceled() throws Exception {
+    String state;
+    do {
+      server.fill("vol0", 32 << 20);
+      var task =
+          "/api/v1/tasks/"
+              + server
+                  .own(
+                      "POST",
+                      VAULT + "/backups",
+                      json("system", "local", "volume", "vol0"),
+                      "Prefer",
+                      "respond-async")
+                  .field("id");
+      server.own("DELETE", task, "");
+      state =
+          await()
+              .until(
+                  () -> server.own("GET", task, "").field("state"), now -> !now.equals("running"));
+    } while (state.equals("done"));
+
+    assertThat(state).isEqualTo("cancelled");
+    assertThat(server.backUp("vol0")).hasSize(64);
+  }
+
+  @Test
+  void anAdministratorGetsNoAccessToTheHost() throws Exception {
+    var admin = bearer("administrator", "");
+    var outside = directory.resolve("outside").toString();
+    var restore = VAULT + "/backups/" + server.backUp("vol0") + "/restore";
+    for (var address : List.of(outside, "s3:http://127.0.0.1:1/bucket")) {
+      assertThat(
+              status(
+                  "POST",
+                  REPOSITORIES,
+                  json("name", "x", "address", address, "password", "p"),
+                  admin))
+          .isEqualTo(403);
+    }
+    for (var key : List.of("passwordFile", "passwordCommand", "accessKeyId")) {
+      assertThat(
+              status(
+                  "POST",
+                  REPOSITORIES,
+                  json("name", "x", "address", "s3://b/x", "password", "p", key, ""),
+                  admin))
+          .isEqualTo(400);
+    }
+    assertThat(
+            status(
+                "GET",
+                REPOSITORIES + "/" + vault.toString().replace("/", "%2F") + "/backups",
+                "",
+                admin))
+        .isIn(400, 404);
+    assertThat(status("POST", restore, json("system", outside, "volume", "v"), admin))
+        .isEqualTo(404);
+    assertThat(Path.of(outside)).doesNotExist();
+
+    var configuration = "/api/v1/configuration";
+    var text = server.own("GET", configuration, "").field("text");
+    var hostile = json("text", text.replace("/bin/true", "/bin/false"));
+    assertThat(status("PUT", configuration, hostile, admin)).isEqualTo(403);
+    assertThat(
+            status(
+                "PUT",
+                configuration,
+                json("text", text.replace("server: {", "server: {trustAdministrators: true, ")),
+                admin))
+        .isEqualTo(403);
+    assertThat(status("PUT", configuration, json("text", text.replace("0 3 *", "0 4 *")), admin))
+        .isEqualTo(200);
+    assertThat(server.own("PUT", configuration, hostile).status()).isEqualTo(200);
+    assertThat(status("POST", configuration + "/versions/1/rollback", "", admin)).isEqualTo(403);
+
+    server.own(
+        "PUT",
+        configuration,
+        json("text", text.replace("server: {", "server: {trustAdministrators: true, ")));
+    assertThat(
+            status(
+                "POST",
+                REPOSITORIES,
+                json("name", "x", "address", outside, "password", "p"),
+                admin))
+        .isEqualTo(201);
+  }
+
+  @Test
+  void aPolicyBacksUpOnlyToANamedRepository() throws Exception {
+    var operator = bearer("operator", "");
+    var policy = "{\"volumes\": [\"vol0\"], \"schedule\": \"@daily\", \"backups\": [\"%s\"]}";
+    assertThat(status("POST", "/api/v1/policies", policy.formatted(vault), operator))
+        .isEqualTo(400);
+    assertThat(status("POST", "/api/v1/policies", policy.formatted("vault"), operator))
+        .isEqualTo(201);
+    assertThat(server.own("GET", REPOSITORIES, "").body()).contains("\"policies\":[\"vol0\"]");
+  }
+
+  @Test
+  void aTokenForARepositoryReachesNoSystem() throws Exception {
+    var token = bearer("operator", ", \"scopes\": [\"repositories/vault\"]");
+    var body = json("system", "local", "volume", "vol0");
+    assertThat(status("GET", VAULT + "/backups", "", token)).isEqualTo(200);
+    assertThat(status("POST", VAULT + "/backups", body, token)).isEqualTo(403);
+  }
+
+  private String bearer(String role, String more) throws Exception {
+    return "Bearer " + server.token(role, more).field("secret");
+  }
+
+  private int status(String method, String path, String body, String bearer) throws Exception {
+    return server.ask(method, path, body, "Authorization", bearer).status();
+  }
+
+  private static String json(String... namesAndValues) {
+    var fields = new HashMap<String, String>();
+    for (int i = 0; i < namesAndValues.length; i += 2) {
+      fields.put(namesAndValues[i], namesAndValues[i + 1]);
+    }
+    return Json.writeString(fields);
+  }
+}

@@ -1,0 +1,115 @@
+package io.lumeo.configuration;
+
+import io.lumeo.configuration.syntax.BoundedYamlParser;
+import io.lumeo.configuration.syntax.ConfigSourceFile;
+import io.lumeo.configuration.syntax.YamlNode;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// Finds the settings that give access to a host: programs, files, environment variables, and the
+/// addresses that the server's credentials are sent to. Pure.
+public final class HostAccessSettings {
+
+  /// Keys whose whole value gives access.
+  private static final Set<String> SECTIONS =
+      Set.of(
+          "hosts",
+          "repositories",
+          "server",
+          "audit",
+          "database",
+          "before",
+          "after",
+          "domain",
+          "migration");
+
+  /// Keys that make the mapping that contains them give access, as any path or variable does.
+  private static final Set<String> KEYS = Set.of("command", "repository", "spareDevices");
+
+  /// Keys with free text, or with paths inside a volume.
+  private static final Set<String> HARMLESS =
+      Set.of("title", "reason", "author", "sentinels", "manifest", "mountPoint");
+
+  private static final Set<String> WITH_DEFAULTS = Set.of("state", "database", "audit", "server");
+
+  private HostAccessSettings() {}
+
+  /// A setting without its position in the file.
+  ///
+  /// @param scope the volumes of its policy, which determine where a hook runs
+  private record Setting(String path, List<Object> scope, Object value) {}
+
+  /// The paths, such as `policies.before`, of those that `after` adds or changes. Removing one is
+  /// harmless, except where that selects a default directory or listener.
+  public static List<String> added(List<ConfigSourceFile> before, List<ConfigSourceFile> after) {
+    var old = find(before);
+    var now = find(after);
+    var added = new HashSet<>(now);
+    added.removeAll(old);
+    old.stream()
+        .filter(one -> WITH_DEFAULTS.contains(one.path()) && !now.contains(one))
+        .forEach(added::add);
+    return added.stream().map(Setting::path).distinct().sorted().toList();
+  }
+
+  private static Set<Setting> find(List<ConfigSourceFile> sources) {
+    var found = new HashSet<Setting>();
+    for (var source : sources) {
+      BoundedYamlParser.parse(source, new ArrayList<>())
+          .ifPresent(root -> collect("", root, List.of(), found));
+    }
+    return found;
+  }
+
+  private static void collect(
+      String path, YamlNode.Mapping mapping, List<Object> scope, Set<Setting> found) {
+    // Elsewhere, the other keys say where a secret is sent, so they must not change either.
+    boolean hasIndependentKeys = path.isEmpty() || path.equals("policies");
+    for (var entry : mapping.entries()) {
+      var key = entry.key();
+      var child = path.isEmpty() ? key : path + "." + key;
+      var items =
+          entry.value() instanceof YamlNode.Sequence list ? list.items() : List.of(entry.value());
+      for (var item : items) {
+        if (hasIndependentKeys && (SECTIONS.contains(key) || givesAccess(key, item))) {
+          found.add(new Setting(child, scope, plain(item)));
+        } else if (givesAccess(key, item)) {
+          found.add(new Setting(child, List.of(), plain(mapping)));
+          break;
+        } else if (item instanceof YamlNode.Mapping nested) {
+          collect(child, nested, scopeOf(nested), found);
+        }
+      }
+    }
+  }
+
+  private static List<Object> scopeOf(YamlNode.Mapping policy) {
+    return Stream.of("volumes", "except")
+        .map(key -> policy.get(key).map(HostAccessSettings::plain).orElse(""))
+        .toList();
+  }
+
+  private static boolean givesAccess(String key, YamlNode value) {
+    return KEYS.contains(key)
+        || key.endsWith("File")
+        || (!HARMLESS.contains(key)
+            && value instanceof YamlNode.Scalar scalar
+            && (scalar.text().startsWith("/") || scalar.text().startsWith("env:")));
+  }
+
+  private static Object plain(YamlNode node) {
+    return switch (node) {
+      case YamlNode.Scalar scalar -> scalar.text();
+      case YamlNode.Sequence list -> list.items().stream().map(HostAccessSettings::plain).toList();
+      case YamlNode.Mapping mapping ->
+          mapping.entries().stream()
+              .map(entry -> Map.entry(entry.key(), plain(entry.value())))
+              .collect(Collectors.toSet());
+    };
+  }
+}
