@@ -6,9 +6,12 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.copies.backup.BackupImage;
+import io.lumeo.copies.backup.BackupListing;
 import io.lumeo.copies.backup.PoolScrubber;
 import io.lumeo.copies.backup.ScrubMode;
 import io.lumeo.copies.backup.ScrubReport;
+import io.lumeo.copies.backup.SnapshotDownloader;
 import io.lumeo.copies.backup.SnapshotUploader;
 import io.lumeo.copies.objects.ObjectStores;
 import io.lumeo.copies.objects.RateLimiter;
@@ -239,6 +242,25 @@ class PoolScrubTest {
     assertThat(report.errors()).isNotEmpty();
     Files.write(pack, good);
     assertThat(damaged(scrub(ScrubMode.REPAIR))).isEmpty();
+  }
+
+  @Test
+  void restoreReportsTheDamageAndItsSnapshotIsScrubbedToo() throws Exception {
+    flip(ROTTEN);
+    var repository = repositories.getFirst();
+    var image = BackupImage.open(repository, BackupListing.read(repository).find("v@one"), QUIET);
+
+    var restored =
+        new SnapshotDownloader(image, system, system.inventory(), pool(), QUIET)
+            .download("again", APPLIER);
+
+    assertThat(restored.warnings()).contains("v@one is damaged in the pool at bytes 132096-132607");
+    assertThat(restored.transferredBytes()).isEqualTo(SIZE / 2);
+    APPLIER.apply(system, new Change.RollBack(uuid("v"), restored.volume(), true, null));
+    assertThat(damaged(scrub(ScrubMode.CHECK))).containsExactly("v@one");
+    data.write(position("again", 0), MemorySegment.ofArray(bytes(512)));
+    assertThat(damaged(scrub(ScrubMode.REPAIR))).isEmpty();
+    assertThat(read("v")).isEqualTo(original);
   }
 
   @Test

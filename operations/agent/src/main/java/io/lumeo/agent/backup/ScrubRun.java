@@ -42,7 +42,8 @@ public record ScrubRun(
     return List.copyOf(byAddress.values());
   }
 
-  /// Scrubs a pool. Repositories that cannot be opened are among the report's errors.
+  /// Scrubs a pool. Repositories that cannot be opened are among the report's errors, or fail the
+  /// scrub if that leaves nothing to report.
   ///
   /// @param readLimit in bytes per second
   /// @throws StorageSystemException if the pool does not support the mode or is inaccessible
@@ -98,7 +99,12 @@ public record ScrubRun(
               "cannot use the repository %s: %s".formatted(settings.name(), failure.getMessage()));
         }
       }
-      return scrubber.run(open, unavailable);
+      var report = scrubber.run(open, unavailable);
+      if (report.snapshots() == 0 && report.affected().isEmpty() && !report.errors().isEmpty()) {
+        throw new StorageSystemException.CommandFailed(
+            "nothing was compared: " + report.errors().getFirst());
+      }
+      return report;
     } finally {
       sessions.forEach(RepositorySession::close);
     }

@@ -119,16 +119,11 @@ public final class ScrubScheduler {
           }
         };
     var configuration = context.configuration();
-    var report =
-        run.scrub(
-            pool,
-            run.repositories(configuration.allRepositories()),
-            ScrubMode.CHECK,
-            configuration.scrub().readLimit(),
-            progress);
-    if (report.snapshots() == 0 && !report.errors().isEmpty()) {
-      throw new StorageSystemException.CommandFailed(report.errors().getFirst());
-    }
-    return report;
+    return run.scrub(
+        pool,
+        run.repositories(configuration.allRepositories()),
+        ScrubMode.CHECK,
+        configuration.scrub().readLimit(),
+        progress);
   }
 }
