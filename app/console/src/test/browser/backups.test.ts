@@ -3,8 +3,8 @@ import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, symlinkSync, 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect } from 'vitest';
-import type { Volume } from '../../main/web/api/model.ts';
-import { LOCAL, PASSWORD, api, createVolume } from './api.ts';
+import type { Schemas, Volume } from '../../main/web/api/model.ts';
+import { LOCAL, PASSWORD, api, createVolume, directory as poolDirectory } from './api.ts';
 import { DESK, PHONE, Visit, test } from './visit.ts';
 
 /** The life of a backup, in the order of the tests. */
@@ -60,6 +60,24 @@ test('an operator backs up and verifies a volume, but cannot read or delete the 
   await page.goto('/backups');
   await page.getByText('1 of 1 verified').first().waitFor();
   await inspect(visit, 'backups');
+  await visit.end();
+});
+
+test('an operator finds and repairs a damaged sector, but cannot accept it', async ({ browser }) => {
+  const { uuid, poolUuid } = await api<Volume>('GET', `${LOCAL}/volumes/office`);
+  const { mappings } = await api<Schemas['MappingPage']>('POST', `${LOCAL}/inventory/${uuid}/mappings`, { offset: 0, lengthBytes: 512 });
+  const data = join(poolDirectory, 'pool.data');
+  execFileSync('dd', [`of=${data}`, 'bs=1', `seek=${mappings[0]?.dataOffset}`, 'conv=notrunc', 'status=none'], { input: 'rot' });
+  const visit = await Visit.signedIn(browser, 'operator');
+  const { page } = visit;
+  await visit.go(`/pools/local/${poolUuid}`);
+  for (const [label, result] of [['Report it', 'office: damaged at bytes 0–511'], ['Repair it', 'office: repaired bytes 0–511']] as const) {
+    await page.getByRole('button', { name: 'Scrub', exact: true }).click();
+    expect(await page.getByRole('option', { name: 'Accept it' }).count()).toBe(0);
+    await page.getByLabel('If data is damaged').selectOption({ label });
+    await visit.confirm('Scrub');
+    await page.getByText(result).waitFor();
+  }
   await visit.end();
 });
 

@@ -10,6 +10,7 @@ import { store } from '../store.ts';
 import { useMessages } from '../messages/index.ts';
 import { Action } from './action.tsx';
 import { Failure } from './page.tsx';
+import { ScrubResult, scrubOf } from './scrub-result.tsx';
 
 /** The IDs of the background tasks started from this page. */
 const begun = store<string[]>([]);
@@ -61,7 +62,7 @@ function BegunTask({ id }: { id: string }) {
   const { t } = useMessages();
   const { data: task, reload } = useResource<Task>(`/tasks/${id}`);
   const state = task?.state ?? 'running';
-  const hasNotes = task !== undefined && notesOf(task).length > 0;
+  const hasNotes = task !== undefined && (notesOf(task).length > 0 || scrubOf(task) !== null);
 
   useEffect(() => {
     if (state === 'running') {
@@ -82,7 +83,7 @@ function BegunTask({ id }: { id: string }) {
   return (
     <div className={`begun-task ${state}`}>
       <Link href="/tasks">{titleOf(task, t)}</Link>
-      <span>{damageOf(task).length > 0 ? t.backups.damaged : t.tasks.states[state]}</span>
+      <span>{hasDamage(task) ? t.backups.damaged : t.tasks.states[state]}</span>
       <TaskProgress task={task} />
       <StopTask task={task} />
       {state !== 'running' && (
@@ -100,9 +101,15 @@ function notesOf(task: Task): string[] {
 }
 
 /** The damage that a verification of backups has found. */
-export function damageOf({ verb, result }: Task): string[] {
+function damageOf({ verb, result }: Task): string[] {
   const report = verb === 'backup.verify' || verb === 'repository.verify' ? (result as Schemas['VerificationReport'] | null) : null;
   return report?.damage.map(({ message }) => message) ?? [];
+}
+
+/** Whether a verification or a scrub has left damage. */
+export function hasDamage(task: Task): boolean {
+  const scrub = scrubOf(task);
+  return scrub ? scrub.mode !== 'accept' && scrub.affected.some(({ damaged }) => damaged.length > 0) : damageOf(task).length > 0;
 }
 
 /** Shows the progress or outcome of a task. */
@@ -115,6 +122,10 @@ export function TaskProgress({ task }: { task: Task }) {
         {task.waiting && <p lang="en">{task.waiting}</p>}
       </>
     );
+  }
+  const scrub = scrubOf(task);
+  if (scrub) {
+    return <ScrubResult report={scrub} />;
   }
   return task.problem ? <Failure problem={problemOf(task.problem)} /> : notesOf(task).map((note) => <p key={note} lang="en">{note}</p>);
 }

@@ -131,6 +131,7 @@ export const en = {
     'pool.check': 'Check a pool and clear needs-check',
     'pool.repair': 'Repair a pool',
     'pool.restore': 'Restore a pool from a dump',
+    'pool.scrub': 'Scrub a pool',
     'pool.set': 'Set an option of a pool',
     'remedy.create': 'Apply a remedy',
     'report.create': 'Create a report',
@@ -498,6 +499,25 @@ export const en = {
     verify: 'Verify',
   },
 
+  scrub: {
+    action: 'Scrub',
+    about: 'Reads the snapshots that have backups, and compares them with the checksums of those backups. The pool stays in use.',
+    mode: 'If data is damaged',
+    modes: { check: 'Report it', repair: 'Repair it', 'repair-copies': 'Repair it and its copies', accept: 'Accept it' },
+    hints: {
+      check: 'Damaged volumes cannot be backed up, copied, cloned or rolled back to.',
+      repair: 'Blocks that were written after the backup are never changed.',
+      'repair-copies': 'Also overwrites identical sectors in blocks that were written later, even if a client wrote them.',
+      accept: 'The damaged data counts as valid from now on, and can no longer be repaired.',
+    },
+    coverage: (covered: string, uncovered: string) => `${covered} compared, ${uncovered} not covered`,
+    clean: 'No damage found',
+    affected: (count: string) => `Affected volumes and snapshots: ${count}`,
+    damaged: (name: string, ranges: string) => `${name}: damaged at bytes ${ranges}`,
+    repaired: (name: string, ranges: string) => `${name}: repaired bytes ${ranges}`,
+    modified: (name: string) => `${name} differs from its backup where it may have been written`,
+    damagedBackup: (name: string) => `Backup ${name} was made from damaged data`,
+  },
   pools: {
     about: 'Pools provide the space for volumes.',
     none: 'No pools yet',

@@ -129,6 +129,7 @@ export const zh: Messages = {
     'pool.check': '检查存储池并清除其标记',
     'pool.repair': '修复存储池',
     'pool.restore': '从转储恢复存储池',
+    'pool.scrub': '巡检存储池',
     'pool.set': '设置存储池选项',
     'remedy.create': '执行修复措施',
     'report.create': '创建报告',
@@ -493,6 +494,25 @@ export const zh: Messages = {
     verify: '校验',
   },
 
+  scrub: {
+    action: '巡检',
+    about: '读取已有备份的快照，并与备份中的校验和比较。存储池可照常使用。',
+    mode: '发现数据损坏时',
+    modes: { check: '仅报告', repair: '修复', 'repair-copies': '修复损坏及其副本', accept: '接受' },
+    hints: {
+      check: '损坏的卷不能备份、复制、克隆或用于回滚。',
+      repair: '不会改动备份之后写入的数据块。',
+      'repair-copies': '同时覆盖之后写入的数据块中内容相同的扇区，即使它们由客户端写入。',
+      accept: '此后损坏的数据将视为有效，无法再修复。',
+    },
+    coverage: (covered, uncovered) => `已比较 ${covered}，未覆盖 ${uncovered}`,
+    clean: '未发现损坏',
+    affected: (count) => `受影响的卷和快照：${count}`,
+    damaged: (name, ranges) => `${name}：字节 ${ranges} 已损坏`,
+    repaired: (name, ranges) => `${name}：字节 ${ranges} 已修复`,
+    modified: (name) => `${name} 在可能被写入过的位置与备份不同`,
+    damagedBackup: (name) => `备份 ${name} 包含已损坏的数据`,
+  },
   pools: {
     about: '卷从这里获取空间。',
     none: '还没有存储池',

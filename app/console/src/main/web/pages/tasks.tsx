@@ -5,7 +5,7 @@ import { percent } from '../format.ts';
 import { Empty, Lines, Page } from '../components/page.tsx';
 import type { Tone } from '../components/widgets.tsx';
 import { State, Time } from '../components/widgets.tsx';
-import { StopTask, TaskProgress, damageOf } from '../components/task.tsx';
+import { StopTask, TaskProgress, hasDamage } from '../components/task.tsx';
 import { useMessages } from '../messages/index.ts';
 
 const STATES: Record<Task['state'], Tone> = {
@@ -33,7 +33,7 @@ export function TaskLine({ task }: { task: Task }) {
   const { t } = useMessages();
   return (
     <li>
-      {damageOf(task).length > 0 ? <State tone="critical">{t.backups.damaged}</State> : <State tone={STATES[task.state]}>{t.tasks.states[task.state]}</State>}
+      {hasDamage(task) ? <State tone="critical">{t.backups.damaged}</State> : <State tone={STATES[task.state]}>{t.tasks.states[task.state]}</State>}
       <div>
         <strong>{titleOf(task, t)}</strong>
         <TaskProgress task={task} />

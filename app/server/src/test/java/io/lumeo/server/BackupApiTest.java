@@ -88,6 +88,31 @@ class BackupApiTest {
   }
 
   @Test
+  void anOperatorScrubsButCannotAcceptDamage() throws Exception {
+    server.fill("vol0", 1 << 20);
+    server.backUp("vol0");
+    var operator = bearer("operator", "");
+    var scrub =
+        "/api/v1/systems/local/pools/%s/scrub"
+            .formatted(
+                server.own("GET", "/api/v1/systems/local/volumes/vol0", "").field("poolUuid"));
+
+    assertThat(
+            server
+                .ask("POST", scrub, json("mode", "repair"), "Authorization", operator)
+                .field("coveredBytes"))
+        .isEqualTo("1048576");
+    assertThat(
+            server.ask("POST", scrub, json("mode", "accept"), "Authorization", operator).status())
+        .isEqualTo(403);
+    assertThat(
+            server
+                .ask("POST", scrub, json("mode", "repair-copies"), "Authorization", operator)
+                .status())
+        .isEqualTo(403);
+  }
+
+  @Test
   void anAdministratorGetsNoAccessToTheHost() throws Exception {
     var admin = bearer("administrator", "");
     var outside = directory.resolve("outside").toString();
