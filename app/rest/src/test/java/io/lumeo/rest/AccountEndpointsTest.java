@@ -101,7 +101,7 @@ class AccountEndpointsTest {
 
   /// Otherwise an operator could read the owner's token through a volume and impersonate the owner.
   @Test
-  void externalOriginRequiresAnAdministrator() throws Exception {
+  void externalOriginRequiresAccessToTheHost() throws Exception {
     var file = directory.resolve("token");
     var volume = "{\"name\":\"v\",\"sizeBytes\":4096,\"externalOrigin\":\"%s\"}".formatted(file);
 
@@ -125,13 +125,14 @@ class AccountEndpointsTest {
     assertThat(api.volumes.list()).isEmpty();
     var image = Files.write(directory.resolve("golden.img"), new byte[4096]);
     var allowed = volume.replace(file.toString(), image.toString());
+    var administrator = user("eve", "administrator").changing();
+    assertThat(api.status("POST", "/api/v1/systems/local/volumes", allowed, administrator))
+        .isEqualTo(403);
     assertThat(
-            api.send(
-                    "POST",
-                    "/api/v1/systems/local/volumes",
-                    allowed,
-                    user("eve", "administrator").changing())
-                .statusCode())
+            api.status(
+                "POST", "/api/v1/systems/local/plans", Json.writeString(change), administrator))
+        .isEqualTo(403);
+    assertThat(api.sendAsOwner("POST", "/api/v1/systems/local/volumes", allowed).statusCode())
         .isEqualTo(200);
   }
 

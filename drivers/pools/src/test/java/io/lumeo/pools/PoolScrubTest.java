@@ -148,6 +148,39 @@ class PoolScrubTest {
   }
 
   @Test
+  void backupsContinueOnceTheDamageIsOverwritten() throws Exception {
+    flip(ROTTEN);
+    scrub(ScrubMode.CHECK);
+    write("v", ROTTEN, bytes(512));
+
+    assertThat(backUp(snapshot("two")).backup().snapshot()).isEqualTo("two");
+  }
+
+  @Test
+  void damageBeyondTheTagsIsNotForgotten() throws Exception {
+    for (int at = 0; at < SIZE; at += 8192) {
+      flip(at);
+    }
+    scrub(ScrubMode.CHECK);
+    APPLIER.apply(system, new Change.Delete(uuid("one")));
+    write("v", 0, bytes(SIZE / 2));
+
+    assertThatThrownBy(() -> backUp(snapshot("two")))
+        .isInstanceOf(StorageSystemException.Damaged.class);
+  }
+
+  @Test
+  void aMisreadSecondBackupDoesNotOverwriteGoodData() throws Exception {
+    flip(ROTTEN);
+    addRepository();
+    backUp(uuid("one"));
+    data.write(position("one", ROTTEN), MemorySegment.ofArray(new byte[] {original[ROTTEN]}));
+
+    assertThat(scrub(ScrubMode.REPAIR).damagedBackups()).hasSize(1);
+    assertThat(read("v")).isEqualTo(original);
+  }
+
+  @Test
   void overwritingTheDamageClearsTheMark() throws Exception {
     flip(ROTTEN);
     scrub(ScrubMode.CHECK);

@@ -215,7 +215,8 @@ class AgentTest {
     if (name.equals("HANGS")) {
       secretGate.join();
     }
-    return Optional.of(name.equals("STATE") ? PostgresServer.PASSWORD : "secret of " + name);
+    return Optional.of(name.equals("STATE") ? PostgresServer.PASSWORD : "secret of " + name)
+        .filter(_ -> !name.matches(".*(CACHE|HOME).*"));
   }
 
   private void start() throws IOException {

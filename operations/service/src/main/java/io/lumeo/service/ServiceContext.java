@@ -183,11 +183,16 @@ public interface ServiceContext {
   /// @param action such as `change 'hosts'`
   /// @throws IOException if the caller has no such access
   default void requireHostAccess(String action) throws IOException {
-    if (!requester().hasHostAccess() && !configuration().server().trustAdministrators()) {
+    if (!requester().hasHostAccess() && !trustsAdministrators()) {
       throw new StorageException.Denied(
           "cannot %s through the API, because that gives access to the host; do it on the server, or set 'server.trustAdministrators' there"
               .formatted(action));
     }
+  }
+
+  /// Whether the configuration gives the administrators of the API access to the host.
+  default boolean trustsAdministrators() {
+    return false;
   }
 
   default void warn(String message) {

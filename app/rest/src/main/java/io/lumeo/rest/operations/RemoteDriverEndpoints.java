@@ -1,6 +1,7 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.agent.change.ChangeAuthor;
+import io.lumeo.block.StorageException;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.CallerIdentity;
@@ -139,7 +140,14 @@ final class RemoteDriverEndpoints implements EndpointGroup {
   }
 
   private ApiResponse plan(RequestContext call) throws StorageSystemException, IOException {
-    return ApiResponse.ok(driver.plan(system(call), call.body(Change.class)));
+    var change = call.body(Change.class);
+    if (change instanceof Change.CreateVolume volume
+        && volume.externalOrigin() != null
+        && call.caller().via() != CallerIdentity.AuthMethod.OWNER) {
+      throw new StorageException.Denied(
+          "only the pool's owner can plan a volume with an external origin; use its token");
+    }
+    return ApiResponse.ok(driver.plan(system(call), change));
   }
 
   /// The client has already enforced the owner's rules.

@@ -130,6 +130,11 @@ public record ServerServiceContext(
   }
 
   @Override
+  public boolean trustsAdministrators() {
+    return findConfiguration("").filter(all -> all.server().trustAdministrators()).isPresent();
+  }
+
+  @Override
   public Path stateDirectory(String system) {
     return managed().configuration().state();
   }

@@ -288,6 +288,17 @@ final class DamageTracker {
             .limit(MAX_MARKS)
             .map(DamageMark::tag)
             .collect(Collectors.toCollection(TreeSet::new));
+    if (marks(volume).size() > MAX_MARKS) {
+      // It stands for the rest. No write resolves an approximate mark; only a new comparison does.
+      var rest =
+          new DamageMark(
+              new VolumeRange(
+                  unitOf(List.copyOf(marks(volume)).getLast().range()), 2L * SECTOR_BYTES),
+              DamageMark.UNKNOWN,
+              DamageMark.UNKNOWN);
+      known.add(Map.entry(volume.uuid(), rest));
+      add.add(rest.tag());
+    }
     var remove =
         DamageMark.in(volume.tags()).stream()
             .map(DamageMark::tag)

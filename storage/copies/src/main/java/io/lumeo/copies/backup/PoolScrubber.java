@@ -39,7 +39,7 @@ public final class PoolScrubber {
   /// Those of them that equal a backup.
   private final BitSet intact = new BitSet();
 
-  private @Nullable SlotTable previous;
+  private @Nullable BackupImage previous;
 
   private record Source(VolumeBackup backup, BlobReader blobs) {}
 
@@ -148,6 +148,7 @@ public final class PoolScrubber {
         scrubber.errors.add(failure.getMessage());
       }
     }
+    sources.sort(Comparator.comparingLong(source -> source.backup().version().depth()));
     return sources;
   }
 
@@ -166,15 +167,21 @@ public final class PoolScrubber {
     var table = image.table();
     var unmapped = table.dataSlots();
     var slots = new BitSet();
+    var disputed = new BitSet();
     forEachUnit(
         snapshot,
         image,
         (slot, unit) -> {
           unmapped.clear(slot);
-          if (!intact.get(unit) || !hasPreviousChecksum(table, slot)) {
+          if (!intact.get(unit)) {
             slots.set(slot);
+          } else if (!hasPreviousChecksum(table, slot)) {
+            (repeatsPrevious(image) ? disputed : slots).set(slot);
           }
         });
+    if (!disputed.isEmpty()) {
+      scrubber.reportDamaged(image.backup());
+    }
     slots.or(unmapped);
     var result = scrubber.compare(snapshot, image, slots);
     forEachUnit(
@@ -188,14 +195,24 @@ public final class PoolScrubber {
             covered.set(unit);
           }
         });
-    previous = table;
+    if (disputed.isEmpty()) {
+      previous = image;
+    }
     scrubber.checkBackup(snapshot, image, slot -> !slots.get(slot) || result.intact().get(slot));
+  }
+
+  /// Whether this is a later backup of the same snapshot. Where it disagrees with both the earlier
+  /// one and the disk, it was misread.
+  private boolean repeatsPrevious(BackupImage image) {
+    return previous != null
+        && previous.backup().snapshotUuid().equals(image.backup().snapshotUuid())
+        && previous.layout().equals(image.layout());
   }
 
   private boolean hasPreviousChecksum(SlotTable table, int slot) {
     return previous != null
         && slot < previous.layout().slots()
-        && previous.get(slot).equals(table.get(slot));
+        && previous.table().get(slot).equals(table.get(slot));
   }
 
   private void forEachUnit(Volume snapshot, BackupImage image, UnitVisitor visitor)

@@ -263,7 +263,7 @@ final class SnapshotScrubber {
     }
   }
 
-  private void reportDamaged(VolumeBackup backup) {
+  void reportDamaged(VolumeBackup backup) {
     damagedBackups.add("%s (%s)".formatted(backup.name(), backup.shortId()));
   }
 

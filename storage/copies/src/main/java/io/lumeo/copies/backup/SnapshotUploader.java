@@ -129,6 +129,7 @@ public final class SnapshotUploader {
   ///
   /// @throws StorageSystemException if the source or the repository cannot be queried
   public long dryRun() throws StorageSystemException {
+    checkIntact(snapshot);
     try (var writer = SnapshotWriter.open(repository, ProgressMonitor.none())) {
       return VolumeRange.totalBytes(plan(writer, _ -> true).toRead());
     }
@@ -142,6 +143,12 @@ public final class SnapshotUploader {
   public UploadResult upload(
       UploadOptions options, SnapshotCopier.ChangeApplier applier, ProgressMonitor progress)
       throws StorageSystemException {
+    if (!DamageMark.in(snapshot.tags()).isEmpty()) {
+      // A rollback or a write may have replaced the damaged data since the last scrub. If a mark
+      // cannot be removed, it refuses the backup.
+      new DamageTracker(source, snapshot.pool(), applier, _ -> {}).recheck();
+      checkIntact(source.basicInventory().volume(snapshot.uuid()).orElse(snapshot));
+    }
     try (var writer = SnapshotWriter.open(repository, progress)) {
       var provenance = options.provenance();
       var plan = plan(writer, version -> provenance == null || provenance.isKnown().test(version));
@@ -175,10 +182,14 @@ public final class SnapshotUploader {
     }
   }
 
+  private void checkIntact(Volume current) throws Damaged {
+    DamageMark.checkIntact(
+        "back up", new VolumeNameResolver(inventory).address(snapshot).path(), current.tags());
+  }
+
   private UploadPlan plan(SnapshotWriter writer, Predicate<BackupVersion> isKnown)
       throws StorageSystemException {
-    DamageMark.checkIntact(
-        "back up", new VolumeNameResolver(inventory).address(snapshot).path(), snapshot.tags());
+
     firstLayout.requireHeap();
     var mapped =
         source.delta(snapshot.uuid(), null).alignedToSectors(snapshot.sizeBytes()).written();
