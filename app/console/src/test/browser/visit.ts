@@ -33,6 +33,7 @@ async function startBrowser(): Promise<Browser> {
   }
   return chromium.launch({
     executablePath: path,
+    env: { ...process.env, LC_ALL: 'C.UTF-8' }, // in the C locale, Chromium renames downloads whose names are not ASCII
     args: [
       '--disable-gpu',
       '--disable-quic',
