@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// @param keep the number of latest snapshots to keep; replaces the per-period counts
 /// @param retention values by their keys under `retention:`, such as `daily`
 /// @param backups the names of repositories to back up to, in addition to the present ones
+/// @param stoppedBackups the names of repositories to no longer back up to
 public record PolicyChange(
     List<VolumeSelector> volumes,
     @Nullable String schedule,
@@ -21,8 +22,9 @@ public record PolicyChange(
     @Nullable Integer keep,
     Map<String, Object> retention,
     @Nullable Boolean paused,
-    List<String> backups) {
-  /// A change that adds no backups.
+    List<String> backups,
+    List<String> stoppedBackups) {
+  /// A change that leaves the backups as they are.
   public PolicyChange(
       List<VolumeSelector> volumes,
       @Nullable String schedule,
@@ -31,7 +33,7 @@ public record PolicyChange(
       @Nullable Integer keep,
       Map<String, Object> retention,
       @Nullable Boolean paused) {
-    this(volumes, schedule, zone, title, keep, retention, paused, List.of());
+    this(volumes, schedule, zone, title, keep, retention, paused, List.of(), List.of());
   }
 
   public static PolicyChange pause(boolean paused) {

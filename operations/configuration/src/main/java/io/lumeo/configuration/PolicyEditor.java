@@ -123,8 +123,8 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
     if (!retention.isEmpty()) {
       policy.put("retention", retention);
     }
-    if (!requested.backups().isEmpty()) {
-      policy.put("backups", backups(requested.backups(), List.of()));
+    if (!requested.backups().isEmpty() || !requested.stoppedBackups().isEmpty()) {
+      policy.put("backups", backups(requested, List.of()));
     }
     return policies().add(policy);
   }
@@ -178,11 +178,11 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
     var retention = retention(requested.keep(), requested, policy.retention());
     var keys = settings(requested);
     retention.forEach((key, value) -> keys.put("retention." + key, value));
-    if (!requested.backups().isEmpty()) {
+    if (!requested.backups().isEmpty() || !requested.stoppedBackups().isEmpty()) {
       keys.put(
           "backups",
           backups(
-              requested.backups(),
+              requested,
               policies().get(id, "backups").orElse(null) instanceof List<?> present
                   ? present
                   : List.of()));
@@ -210,10 +210,17 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
     return policies().remove(configuration.policy(id).id());
   }
 
-  private List<Object> backups(List<String> names, List<?> present)
+  private List<Object> backups(PolicyChange requested, List<?> present)
       throws StorageSystemException.NotFound {
     var all = new ArrayList<Object>(present);
-    for (var name : names) {
+    for (var name : requested.stoppedBackups()) {
+      if (!all.removeIf(item -> item instanceof Map<?, ?> keys && name.equals(keys.get("name")))) {
+        throw new StorageSystemException.NotFound(
+            "the policy does not back up to '%s'; check the name"
+                .formatted(ConfigErrorText.sanitize(name)));
+      }
+    }
+    for (var name : requested.backups()) {
       if (configuration.repositories().stream().noneMatch(named -> named.name().equals(name))) {
         throw new StorageSystemException.NotFound(
             "no repository is named '%s'".formatted(ConfigErrorText.sanitize(name)),

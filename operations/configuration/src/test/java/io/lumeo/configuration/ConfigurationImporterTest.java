@@ -63,7 +63,8 @@ class ConfigurationImporterTest {
   void anImportedPolicyCanGetAnotherRepository() throws Exception {
     var sources = importInto(NEW).sources();
     var change =
-        new PolicyChange(List.of(), null, null, null, null, Map.of(), null, List.of("usb", "nas"));
+        new PolicyChange(
+            List.of(), null, null, null, null, Map.of(), null, List.of("usb", "nas"), List.of());
 
     var changed = parse(new PolicyEditor(sources, parse(sources)).change("db", change));
 

@@ -85,6 +85,7 @@ record PolicyCommands(CliSession session) {
         && settings.zone() == null
         && settings.keep() == null
         && settings.backups().isEmpty()
+        && settings.stoppedBackups().isEmpty()
         && settings.retention().isEmpty()) {
       throw new StorageException.InvalidArgument(
           "specify a setting to change, such as --daily or --keep 48");

@@ -55,6 +55,12 @@ final class PolicyOptions extends ConfigEditOptions {
           "Back up each snapshot to a repository from 'lumeo backup repository add', which keeps 7 daily, 4 weekly and 12 monthly backups.")
   private List<String> backups = new ArrayList<>();
 
+  @Option(
+      names = "--stop-backup",
+      paramLabel = "NAME",
+      description = "Stop backing up to a repository; its backups stay.")
+  private List<String> stoppedBackups = new ArrayList<>();
+
   PolicyChange change() throws StorageException {
     var schedules =
         Stream.of(
@@ -79,6 +85,7 @@ final class PolicyOptions extends ConfigEditOptions {
         keep,
         expireDeleted == null ? Map.of() : Map.of("deletedVolumes", expireDeleted),
         null,
-        backups);
+        backups,
+        stoppedBackups);
   }
 }

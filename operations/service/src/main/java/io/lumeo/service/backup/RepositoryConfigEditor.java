@@ -88,7 +88,7 @@ record RepositoryConfigEditor(ServiceContext context) {
                   .orElseThrow());
       if (!view.policies().isEmpty()) {
         throw new StorageSystemException.Refused(
-            "repository '%s' is used by the policies %s; change or remove them first"
+            "repository '%s' is used by the policies %s; remove them first, or change them with --stop-backup"
                 .formatted(name, String.join(", ", view.policies())));
       }
       store.checkWritable(sources);

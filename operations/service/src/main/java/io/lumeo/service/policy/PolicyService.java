@@ -303,7 +303,8 @@ public record PolicyService(ServiceContext context) {
             settings.keep(),
             settings.retention(),
             settings.paused(),
-            settings.backups());
+            settings.backups(),
+            settings.stoppedBackups());
     return new ResolvedVolumes(
         store, change, systems.values().stream().map(VolumeNameResolver::inventory).toList());
   }

@@ -76,6 +76,8 @@ class BackupOwnershipIT {
     assertThat(rig.lumeo("backup create v ubs").stderr()).contains("no repository is named 'ubs'");
     assertThat(rig.lumeo("backup repository remove usb").stderr())
         .contains("used by the policies p");
+    rig.ok("policy set p --stop-backup usb");
+    rig.ok("backup repository remove usb");
     assertThat(disk).isEmptyDirectory();
   }
 
