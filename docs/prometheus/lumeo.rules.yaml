@@ -796,7 +796,7 @@ groups:
           severity: critical
           threshold: "1"
         annotations:
-          summary: "Data in pool {{ $labels.object }} on {{ $labels.host }} is damaged"
+          summary: "A pool has damaged data: {{ $labels.object }} on {{ $labels.host }}"
           description: "The disk returns errors, or other data than was backed up. The affected volumes and snapshots cannot be backed up, copied, cloned or rolled back to until the damage is repaired or accepted."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: SettingIneffective

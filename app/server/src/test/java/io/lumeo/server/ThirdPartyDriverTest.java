@@ -386,7 +386,9 @@ class ThirdPartyDriverTest {
         .allSatisfy(pool ->
             assertThat(pool)
                 .containsEntry("kind", "shelf")
-                .containsEntry("capabilities", List.of("thin-snapshot", "extend-data")));
+                .containsEntry(
+                    "capabilities",
+                    List.of("thin-snapshot", "extend-data", "scrub", "repair-data")));
     assertThat(statuses(RACK, "lower"))
         .isEqualTo(statuses("/systems/own", "pool"))
         .filteredOn(status -> status >= 400)

@@ -58,6 +58,7 @@ public record PolicyEditRequest(
     if (counts.remove("deletedVolumeDays") instanceof Integer days) {
       counts.put("deletedVolumes", days == 0 ? "never" : days + "d");
     }
-    return new PolicyChange(List.of(), schedule, zone, title, keep, counts, paused, backups, List.of());
+    return new PolicyChange(
+        List.of(), schedule, zone, title, keep, counts, paused, backups, List.of());
   }
 }
