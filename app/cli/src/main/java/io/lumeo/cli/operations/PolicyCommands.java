@@ -230,6 +230,7 @@ record PolicyCommands(CliSession session) {
         edited.hasAgent()
             ? "the next at " + policy.next().truncatedTo(ChronoUnit.SECONDS)
             : "the schedule begins when 'lumeo up', 'lumeo serve' or 'lumeo agent' runs";
-    return "policy '%s' takes snapshots %s and keeps %s; %s".formatted(id, schedule, keeps, next);
+    return "policy '%s' takes snapshots %s%s and keeps %s; %s"
+        .formatted(id, schedule, policy.backups().isEmpty() ? "" : ", backs them up,", keeps, next);
   }
 }

@@ -76,7 +76,7 @@ record BackupBacklog(BackupDestination destination) {
 
   /// Backs up snapshots. One that fails does not keep the others from being tried.
   ///
-  /// @param onDone receives each snapshot's name and a summary
+  /// @param onDone receives the name of each snapshot that is backed up or expired, and a summary
   /// @throws StorageSystemException the first failure
   void backUp(Inventory inventory, List<Volume> due, BiConsumer<String, String> onDone)
       throws StorageSystemException, IOException {
@@ -94,7 +94,10 @@ record BackupBacklog(BackupDestination destination) {
         failures.add(failure);
       }
     }
-    expire(expirable(histories));
+    expire(expirable(histories))
+        .forEach(backup ->
+            onDone.accept(
+                backup.name(), "its backup in %s has expired".formatted(settings().name())));
     if (!failures.isEmpty()) {
       throw failures.getFirst();
     }
@@ -197,7 +200,8 @@ record BackupBacklog(BackupDestination destination) {
     return wanted;
   }
 
-  private void expire(List<VolumeBackup> backups) throws StorageSystemException, IOException {
+  private List<VolumeBackup> expire(List<VolumeBackup> backups)
+      throws StorageSystemException, IOException {
     var misdated =
         backups.stream().collect(Collectors.groupingBy(VolumeBackup::history)).values().stream()
             .flatMap(all -> VolumeBackup.timeline(all).misdatedNewest().stream())
@@ -240,6 +244,7 @@ record BackupBacklog(BackupDestination destination) {
               },
               Function.identity());
     }
+    return expired;
   }
 
   private RetentionPlan plan(Collection<RetentionCandidate> candidates) {

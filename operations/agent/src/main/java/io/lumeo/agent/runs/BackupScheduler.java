@@ -45,7 +45,9 @@ public final class BackupScheduler {
           ProblemCode.BACKUP_FAILED,
           ProblemCode.BACKUP_VERIFICATION_FAILED,
           ProblemCode.BACKUP_OTHER_WRITER);
-  private static final Duration LOCK_RETRY = Duration.ofMinutes(1);
+
+  /// How soon to notice that a manual run has done the work.
+  private static final Duration RECHECK_INTERVAL = Duration.ofMinutes(1);
 
   private final JobRunContext context;
   private final Function<String, Optional<ManagedHost>> hosts;
@@ -136,7 +138,7 @@ public final class BackupScheduler {
     var backlog = new BackupBacklog(destination);
     try (var lock = destination.tryLock().orElse(null)) {
       if (lock == null) {
-        return context.now().plus(LOCK_RETRY);
+        return context.now().plus(RECHECK_INTERVAL);
       }
       var waiting =
           backlog.releaseUnneeded(inventory).stream()
@@ -149,7 +151,7 @@ public final class BackupScheduler {
               .problems()
               .isOpen(context.name(), ProblemCode.BACKUP_OTHER_WRITER, id)) {
         if (attempts.pause(id).isPositive()) {
-          return context.now().plus(attempts.pause(id));
+          return context.now().plus(Collections.min(List.of(attempts.pause(id), RECHECK_INTERVAL)));
         }
         backlog.backUp(inventory, due, (_, _) -> {});
         context.report(ProblemCode.BACKUP_OTHER_WRITER, id, destination.reconcile().orElse(null));

@@ -90,6 +90,13 @@ public record ManualPolicyRun(int selected, JobRunReport created, JobRunReport d
           (name, summary) ->
               report.add(name, new JobActionResult.Done(PlanOutcome.Result.DONE, summary)));
       destination.reconcile().ifPresent(warnings);
+      if (report.lines().isEmpty()) {
+        report.add(
+            settings.name(),
+            new JobActionResult.Done(
+                PlanOutcome.Result.UNCHANGED,
+                "no snapshot is waiting: all that its retention keeps are backed up"));
+      }
     } catch (StorageSystemException failure) {
       report.add(settings.name(), new JobActionResult.Failed(failure));
     }

@@ -7,6 +7,7 @@ import io.lumeo.agent.runs.IneffectiveSetting;
 import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.policies.GrowthRule;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.problem.Severity;
 import io.lumeo.reports.doctor.HealthCheckReport;
 import io.lumeo.reports.doctor.HealthChecker;
@@ -15,7 +16,6 @@ import io.lumeo.service.ServiceContext;
 import io.lumeo.service.policy.BackupHealthCheck;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.health.HealthCheckResult;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -101,18 +101,31 @@ public record DoctorService(ServiceContext context) {
     var ineffective =
         configuration.map(it -> IneffectiveSetting.in(it, List.of(inventory))).orElse(List.of());
     var rules = configuration.map(OnDemandMonitoring::rules).orElse(BuiltInAlertRules.defaults());
-    var problems = new ArrayList<>(diagnosis.problems());
+    var report =
+        withGrowthRules(
+            configuration,
+            inventory,
+            HealthChecker.check(
+                IneffectiveSetting.addTo(diagnosis, ineffective),
+                host.advisor(inventory, options),
+                rules));
+    var problems = new ArrayList<>(report.problems());
     if (configuration.isPresent()) {
-      problems.addAll(new BackupHealthCheck(context).examine(configuration.get(), inventory));
+      for (var problem : new BackupHealthCheck(context).examine(configuration.get(), inventory)) {
+        problems.add(
+            problem.severity() == Severity.CRITICAL
+                ? 0
+                : (int)
+                    problems.stream().takeWhile(other -> other.severity() != Severity.INFO).count(),
+            problem.withRemedies(
+                List.of(
+                    RemedyAction.SHOW_POLICY
+                        .of(problem.argument("policy"))
+                        .readOnly()
+                        .withOptions(configuration.get().commandOptions()))));
+      }
     }
-    return withGrowthRules(
-        configuration,
-        inventory,
-        HealthChecker.check(
-            IneffectiveSetting.addTo(
-                new HealthCheckResult(inventory, problems, diagnosis.exemptions()), ineffective),
-            host.advisor(inventory, options),
-            rules));
+    return new HealthCheckReport(report.system(), report.takenAt(), problems, report.gauges());
   }
 
   /// Accounts for the pools that the configuration's growth rules extend.

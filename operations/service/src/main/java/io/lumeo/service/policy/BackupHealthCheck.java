@@ -13,7 +13,6 @@ import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.copies.backup.VolumeBackup;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ObservedSystem;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.storage.Inventory;
@@ -160,8 +159,7 @@ public record BackupHealthCheck(ServiceContext context) {
   /// @param failure the code to report if it is unusable
   private record Destination(String host, String policy, String name, ProblemCode failure) {
     Problem problem(ProblemCode code, String detail) {
-      return Problem.of(
-              code, "policy " + policy, detail, RemedyAction.SHOW_POLICY.of(policy).readOnly())
+      return Problem.of(code, "policy " + policy, detail)
           .withArguments(Map.of("host", host, "policy", policy, "target", name));
     }
   }

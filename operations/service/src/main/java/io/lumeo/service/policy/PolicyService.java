@@ -12,6 +12,7 @@ import io.lumeo.configuration.PolicyEditor;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.VolumeSelector;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ServiceContext;
@@ -370,7 +371,9 @@ public record PolicyService(ServiceContext context) {
             ? null
             : last.result() == null ? "running" : JsonRecordMapper.enumName(last.result()),
         status.copiedUpTo().map(upTo -> upTo.truncatedTo(ChronoUnit.SECONDS)).orElse(null),
-        status.backups().stream().anyMatch(backups -> !backups.problems().isEmpty()));
+        status.backups().stream()
+            .flatMap(backups -> backups.problems().stream())
+            .anyMatch(problem -> problem.code() != ProblemCode.BACKUP_OTHER_WRITER));
   }
 
   private Instant nextRun(ResolvedPolicy resolved) {

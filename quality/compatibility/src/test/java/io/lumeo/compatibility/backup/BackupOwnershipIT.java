@@ -46,7 +46,7 @@ class BackupOwnershipIT {
     assertThat(rig.runPolicy("p --dir " + copy).stderr()).contains("lumeo policy adopt p");
 
     assertThat(rig.backupIds()).hasSize(2).containsAll(original);
-    assertThat(rig.lumeo("doctor").stdout()).contains("a second writer");
+    assertThat(rig.lumeo("doctor").stdout().replaceAll("\\s+", " ")).contains("a second writer");
     assertThat(rig.lumeo("backup restore usb v@latest --dry-run").stderr())
         .contains("using backup " + original.getFirst());
 
@@ -72,7 +72,8 @@ class BackupOwnershipIT {
     unmount();
 
     assertThat(rig.lumeo("policy run p").exit()).isNotZero();
-    assertThat(rig.lumeo("doctor").stdout()).contains("is missing");
+    assertThat(rig.lumeo("doctor").stdout().replaceAll("\\s+", " "))
+        .contains("is missing", "policy p on local to usb", "policy show p");
     assertThat(rig.lumeo("backup create v ubs").stderr()).contains("no repository is named 'ubs'");
     assertThat(rig.lumeo("backup repository remove usb").stderr())
         .contains("used by the policies p");
