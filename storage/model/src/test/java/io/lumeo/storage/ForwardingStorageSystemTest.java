@@ -39,6 +39,6 @@ class ForwardingStorageSystemTest {
 
   /// The type's default value: null, zero or false.
   private static @Nullable Object defaultValue(Class<?> type) {
-    return Array.get(Array.newInstance(type, 1), 0);
+    return type == void.class ? null : Array.get(Array.newInstance(type, 1), 0);
   }
 }

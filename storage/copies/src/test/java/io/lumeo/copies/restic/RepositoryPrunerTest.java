@@ -70,8 +70,15 @@ class RepositoryPrunerTest {
   @ValueSource(ints = {0, 1})
   void ofTwoCopiesTheIntactOneIsKept(int damaged) throws Exception {
     var it = BlobFixture.create(store, BLOB_BYTES);
-    store.once("put data/", _ -> it.backUp(range(0, 2)));
     it.backUp(range(0, 2));
+    var before = store.copy();
+    for (var key : before.keys("data/")) {
+      store.delete(key);
+    }
+    it.backUp(range(0, 2));
+    for (var key : before.keys("data/")) {
+      store.put(key, before.get(key, 4 * BLOB_BYTES).orElseThrow());
+    }
     var pack =
         store.list("data/").stream()
             .filter(file -> file.sizeBytes() > BLOB_BYTES)
