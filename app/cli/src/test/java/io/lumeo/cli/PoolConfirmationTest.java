@@ -26,14 +26,24 @@ class PoolConfirmationTest {
   /// A destructive invocation of each command on the test pool; `%s` is the pool directory.
   private static final Map<String, String> ASKING =
       Map.of(
-          "pool message", "delete 0",
-          "pool repair", "--meta %1$s/damaged --data %1$s/pool.data",
-          "pool restore", "%s/dump.xml",
-          "snapshot delete", "s --now",
-          "trash purge", "gone",
-          "snapshot rollback", "v --to s",
-          "volume delete", "v --now",
-          "volume resize", "v 1M");
+          "pool message",
+          "delete 0",
+          "pool repair",
+          "--meta %1$s/damaged --data %1$s/pool.data",
+          "pool restore",
+          "%s/dump.xml",
+          "pool scrub",
+          "--accept",
+          "snapshot delete",
+          "s --now",
+          "trash purge",
+          "gone",
+          "snapshot rollback",
+          "v --to s",
+          "volume delete",
+          "v --now",
+          "volume resize",
+          "v 1M");
 
   /// A dry-run invocation of each command on the test pool.
   private static final Map<String, String> DRY =
@@ -44,6 +54,7 @@ class PoolConfirmationTest {
           Map.entry("pool message", "delete 0"),
           Map.entry("pool repair", "--meta %1$s/damaged --data %1$s/pool.data"),
           Map.entry("pool restore", "%s/dump.xml"),
+          Map.entry("pool scrub", "--repair"),
           Map.entry("pool set", "--low-water 1M --read-only"),
           Map.entry("snapshot create", "v t"),
           Map.entry("snapshot delete", "s"),
@@ -87,11 +98,13 @@ class PoolConfirmationTest {
           "volume list",
           "volume show");
 
-  /// Commands that fail for another reason when the pool is offline.
+  /// Commands that fail for another reason when the pool is offline, or find nothing to change.
   private static final Map<String, Integer> OBJECTING =
       Map.of(
           "pool create",
           11,
+          "pool scrub",
+          0,
           "volume mount",
           15,
           "volume umount",
