@@ -91,6 +91,8 @@ class HostConfirmationTest {
     Stream.of("upload", "download", "delete", "restore", "rule")
         .forEach(verb -> known.add("client " + verb));
     known.add("backup forget"); // BackupServiceTest sees it ask
+    known.add("backup restore"); // covered by MachineRecoveryIT
+    known.addAll(List.of("backup unlock", "policy adopt")); // covered by BackupOwnershipIT
     known.add("migration cancel"); // covered by MigrationCommandsTest
     known.add("access-key revoke"); // needs a cluster: covered by S3ClientsIT
     known.add("cluster remove"); // needs a cluster: covered by ClusterCommandsTest

@@ -90,6 +90,25 @@ class ClusterCommandsTest {
   }
 
   @Test
+  void aRecoveredVolumeHasItsReplicaCounts(@TempDir Path backups) throws Exception {
+    var repository =
+        "%s --password-file %s"
+            .formatted(
+                backups.resolve("repository"),
+                Files.writeString(backups.resolve("password"), "secret"));
+    cluster.lumeo("volume create db 8M -O replicas=2,min-replicas=2");
+    cluster.write("db", 0, 1);
+    cluster.lumeo("backup create db " + repository);
+    cluster.empty();
+
+    cluster.lumeo("backup restore %s --all --volumes-only".formatted(repository));
+
+    assertThat(cluster.lumeo("volume show db"))
+        .containsPattern("\nreplicas: +2")
+        .containsPattern("min replicas: +2");
+  }
+
+  @Test
   void aTokenIsPrintedAloneAndNeverRecorded() throws Exception {
     var token = JoinToken.parse(cluster.lumeo("cluster token datanode --valid-for 5m"));
 

@@ -182,9 +182,7 @@ record StorageChangeEndpoints(StorageSystemRegistry systems) implements Endpoint
       throw new StorageException.Denied(
           "only an administrator can set externalOrigin; omit it, or ask an administrator");
     }
-    if (wanted.externalOrigin() != null) {
-      context.requireHostAccess("set externalOrigin");
-    }
+
     var pool =
         wanted.pool() == null
             ? onlyPool(systems.member(call.pathParam("system")).requireInventory()).uuid()

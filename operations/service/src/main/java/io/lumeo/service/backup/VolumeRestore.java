@@ -29,6 +29,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -125,7 +126,7 @@ record VolumeRestore(
     }
   }
 
-  /// Creates the volume in one step, with those properties that the target accepts.
+  /// Creates the volume with those properties that the target accepts.
   void createVolume(
       SnapshotCopyRun run,
       SnapshotCopyTarget there,
@@ -151,9 +152,6 @@ record VolumeRestore(
               .collect(Collectors.toCollection(TreeSet::new)));
       Optional.ofNullable(properties.get().quotaBytes())
           .ifPresent(bytes -> wanted.put("quotaBytes", bytes));
-      if (!there.pool().traits().volumeOptions().isEmpty()) {
-        wanted.put("options", new TreeMap<>(properties.get().options()));
-      }
     }
     for (var property : wanted.entrySet()) {
       try {
@@ -164,7 +162,28 @@ record VolumeRestore(
         context.warn("a property of %s was not restored: %s".formatted(name, refusal.getMessage()));
       }
     }
-    run.applier().applyOrThrow(system, change);
+    var created =
+        run.applier().applyOrThrow(system, change).volumes().stream()
+            .filter(uuid -> !uuid.equals(restored.volume()))
+            .toList();
+    var options = properties.map(RecoveryManifest.VolumeProperties::options).orElse(Map.of());
+    // A clone starts with the options of the restored snapshot, which are the pool's defaults.
+    for (var option : there.pool().traits().volumeOptions()) {
+      var value = option.valueIn(options);
+      try {
+        if (!value.equals(option.defaultValue())) {
+          run.applier()
+              .applyOrThrow(
+                  system,
+                  new Change.SetVolumeOptions(
+                      created.getFirst(), new TreeMap<>(Map.of(option.name(), value))));
+        }
+      } catch (Refused | StorageSystemException.Unsupported refusal) {
+        context.warn(
+            "%s=%s of %s was not restored: %s"
+                .formatted(option.name(), value, name, refusal.getMessage()));
+      }
+    }
   }
 
   /// Checks the name before the download, which may take hours.

@@ -33,6 +33,9 @@ public record VolumeService(ServiceContext context) {
   ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult create(VolumeSpec wanted) throws StorageSystemException, IOException {
+    if (wanted.externalOrigin() != null) {
+      context.requireHostAccess("set externalOrigin");
+    }
     return ChangeRunner.run(
         context,
         wanted.pool().system(),

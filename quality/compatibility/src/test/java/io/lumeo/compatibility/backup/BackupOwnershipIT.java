@@ -50,6 +50,8 @@ class BackupOwnershipIT {
     assertThat(rig.lumeo("backup restore usb v@latest --dry-run").stderr())
         .contains("using backup " + original.getFirst());
 
+    assertThat(rig.lumeo("backup unlock usb --all").stderr()).contains("--yes");
+    assertThat(rig.lumeo("policy adopt p --dir " + copy).stderr()).contains("--yes");
     rig.ok("policy adopt p --yes --dir " + copy);
     rig.runPolicy("p --dir " + copy);
     assertThat(rig.backupIds()).hasSize(1).doesNotContainAnyElementsOf(original);
