@@ -1,0 +1,41 @@
+package io.lumeo.storage.naming;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class BackupTagsTest {
+  @Test
+  void eachDestinationHasItsOwnLastBackup() {
+    var later = Instant.EPOCH.plusSeconds(60);
+    var tags =
+        List.of(
+            VolumeTags.lastBackup("usb", Instant.EPOCH),
+            VolumeTags.lastBackup("usb2", later),
+            VolumeTags.backupHistory("original"));
+
+    assertThat(VolumeTags.lastBackupIn(tags, "usb")).contains(Instant.EPOCH);
+    assertThat(VolumeTags.lastBackupIn(tags)).contains(later);
+    assertThat(VolumeTags.backupHistoryIn(tags)).contains("original");
+  }
+
+  @Test
+  void onlyUserTagsAndGrantsAreRecovered() {
+    assertThat(List.of("web", VolumeTags.grantToUser("qemu"), VolumeTags.grantToGroup("kvm")))
+        .allMatch(VolumeTags::isSetByUser);
+    assertThat(
+            List.of(
+                VolumeTags.attachedTo("node"),
+                VolumeTags.restoredFrom("1234"),
+                VolumeTags.hold("me")))
+        .noneMatch(VolumeTags::isSetByUser);
+  }
+
+  @Test
+  void aRenamedSnapshotNoLongerBelongsToItsTransfer() {
+    assertThat(VolumeTags.takenFor("usb", "monday"))
+        .isNotIn(VolumeTags.takenFor("usb", "keep"), VolumeTags.takenFor("nas", "monday"));
+  }
+}
