@@ -155,7 +155,7 @@ final class MachineRecovery {
                     message + "; it may be a newer backup of one of these volumes")));
     if (!selection.withoutBackup().isEmpty()) {
       context.warn(
-          "these volumes are not restored, because the repository has no backup of them:  "
+          "these volumes are not restored, because the repository has no backup of them: "
               + String.join(", ", selection.withoutBackup()));
     }
     selection
