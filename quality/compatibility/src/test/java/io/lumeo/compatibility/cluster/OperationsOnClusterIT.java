@@ -6,7 +6,9 @@ import static org.awaitility.Awaitility.await;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.cluster.driver.ClusterAdmin;
 import io.lumeo.cluster.driver.ClusterDriver;
+import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.InProcessCluster;
+import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.JsonRecordMapper;
@@ -21,6 +23,7 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.net.UnixDomainSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -48,7 +51,7 @@ class OperationsOnClusterIT extends OperationsSuite {
 
   @Override
   public Fixture open(Path directory) throws Exception {
-    var cluster = InProcessCluster.start(nodes.resolve("c"), 1, 3, 1);
+    var cluster = InProcessCluster.start(withSmallDisks());
     var options = Map.of("credentials", cluster.credentials().toString());
     var system =
         new ClusterDriver().open("fs", options, directory.resolve("state"), InstantSource.system());
@@ -59,6 +62,21 @@ class OperationsOnClusterIT extends OperationsSuite {
     // No policy extends a pool that is less than 1% full.
     create(system, pool, "foreign", 512 * MIB, Map.of("thick", "true"));
     return new Served(cluster, system);
+  }
+
+  /// A disk that is larger than the free space under it reports that space as its size, which other
+  /// tests change.
+  private static LocalCluster withSmallDisks() throws IOException {
+    var layout =
+        LocalCluster.create(
+            new ClusterAdminDirectory(nodes.resolve("c")),
+            new LocalCluster.ClusterTopology(1, 3, 1, LocalCluster.randomLoopback()));
+    try (var files = Files.list(nodes.resolve("c/configs"))) {
+      for (var file : files.toList()) {
+        Files.writeString(file, Files.readString(file).replace("32G", "4G"));
+      }
+    }
+    return LocalCluster.open(layout.directory());
   }
 
   private static void create(
