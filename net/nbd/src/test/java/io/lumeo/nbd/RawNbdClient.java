@@ -9,19 +9,26 @@ import java.io.IOException;
 import java.net.SocketAddress;
 import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.ReadableByteChannel;
 import java.nio.channels.SocketChannel;
+import java.nio.channels.WritableByteChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocket;
 
 /// A byte-level NBD client with which tests can send valid or invalid messages.
 public final class RawNbdClient implements AutoCloseable {
   static final int FIXED_NO_ZEROES = 3;
 
   private final SocketChannel channel;
+  private ReadableByteChannel input;
+  private WritableByteChannel output;
 
   public record OptionReply(int option, int type, ByteBuffer data) {
-    String text() {
+    public String text() {
       return StandardCharsets.UTF_8.decode(data.duplicate()).toString();
     }
   }
@@ -58,6 +65,23 @@ public final class RawNbdClient implements AutoCloseable {
 
   public RawNbdClient(SocketAddress address) throws IOException {
     this.channel = SocketChannel.open(address);
+    input = channel;
+    output = channel;
+  }
+
+  /// Starts TLS with the JDK's own socket, which shares no code with the server's stream.
+  public SSLSocket startTls(SSLContext context, String protocol) throws IOException {
+    assertThat(option(NbdProtocol.OPT_STARTTLS).getLast().type()).isEqualTo(NbdProtocol.REP_ACK);
+    var socket =
+        (SSLSocket)
+            context
+                .getSocketFactory()
+                .createSocket(channel.socket(), "127.0.0.1", channel.socket().getPort(), true);
+    socket.setEnabledProtocols(new String[] {protocol});
+    socket.startHandshake();
+    input = Channels.newChannel(socket.getInputStream());
+    output = Channels.newChannel(socket.getOutputStream());
+    return socket;
   }
 
   /// Connects and gets through the first exchange as a modern client.
@@ -114,7 +138,7 @@ public final class RawNbdClient implements AutoCloseable {
             .put(data));
   }
 
-  OptionReply optionReply() throws IOException {
+  public OptionReply optionReply() throws IOException {
     var header = receive(20);
     assertThat(header.getLong()).isEqualTo(NbdProtocol.OPTION_REPLY_MAGIC);
     int option = header.getInt();
@@ -176,14 +200,14 @@ public final class RawNbdClient implements AutoCloseable {
   public void send(ByteBuffer bytes) throws IOException {
     bytes.flip();
     while (bytes.hasRemaining()) {
-      channel.write(bytes);
+      output.write(bytes);
     }
   }
 
   public ByteBuffer receive(int lengthBytes) throws IOException {
     var bytes = ByteBuffer.allocate(lengthBytes);
     while (bytes.hasRemaining()) {
-      if (channel.read(bytes) < 0) {
+      if (input.read(bytes) < 0) {
         throw new EOFException("the server hung up after %d bytes".formatted(bytes.position()));
       }
     }
@@ -193,7 +217,7 @@ public final class RawNbdClient implements AutoCloseable {
   /// Asserts that the server sends nothing more and closes the connection.
   public void assertDisconnected() throws IOException {
     try {
-      assertThat(channel.read(ByteBuffer.allocate(1))).isEqualTo(-1);
+      assertThat(input.read(ByteBuffer.allocate(1))).isEqualTo(-1);
     } catch (IOException e) {
       assertThat(e).hasMessageContaining("reset");
     }

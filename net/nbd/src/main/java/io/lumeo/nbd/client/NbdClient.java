@@ -8,6 +8,7 @@ import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.nbd.NbdContentId;
 import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.NbdExportPrefix;
+import io.lumeo.nbd.protocol.NbdChannel;
 import io.lumeo.nbd.protocol.NbdCommand;
 import io.lumeo.nbd.protocol.NbdProtocol;
 import io.lumeo.nbd.protocol.NbdRequestLayout;
@@ -28,6 +29,8 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
 import jdk.net.ExtendedSocketOptions;
 import org.jspecify.annotations.Nullable;
 
@@ -50,7 +53,7 @@ public final class NbdClient implements BlockDevice {
   private static final int ZEROES_BYTES = 1 << 20;
   private static final MemorySegment EMPTY = MemorySegment.NULL; // zero-length
 
-  private final SocketChannel channel;
+  private final NbdChannel channel;
   private final SocketAddress address;
   private final String exportName;
   private final NbdNegotiatedParameters negotiated;
@@ -63,7 +66,7 @@ public final class NbdClient implements BlockDevice {
   private volatile @Nullable IOException connectionFailure;
 
   private NbdClient(
-      SocketChannel channel,
+      NbdChannel channel,
       SocketAddress address,
       String exportName,
       NbdNegotiatedParameters negotiated) {
@@ -78,9 +81,22 @@ public final class NbdClient implements BlockDevice {
   ///
   /// @throws StorageException.NotFound if the server has no such export
   public static NbdClient connect(SocketAddress address, String exportName) throws IOException {
+    return connect(address, exportName, null);
+  }
+
+  /// Connects with TLS, and never falls back to plaintext. The server's certificate must match the
+  /// host name or IP address in `address`.
+  ///
+  /// @param tls the client's certificate and the trusted CAs; null for plaintext
+  /// @throws javax.net.ssl.SSLException if either side rejects the other's certificate
+  /// @throws StorageException.Unsupported if the server does not offer TLS
+  public static NbdClient connect(
+      SocketAddress address, String exportName, @Nullable SSLContext tls) throws IOException {
     var channel = open(address);
     try {
-      var negotiated = NbdClientHandshake.negotiate(channel, exportName);
+      var negotiated =
+          NbdClientHandshake.negotiate(
+              channel, exportName, tls == null ? null : engine(tls, address));
       var client = new NbdClient(channel, address, exportName, negotiated);
       client.receiver.start();
       return client;
@@ -112,7 +128,19 @@ public final class NbdClient implements BlockDevice {
     }
   }
 
-  private static SocketChannel open(SocketAddress address) throws IOException {
+  private static SSLEngine engine(SSLContext tls, SocketAddress address) {
+    if (!(address instanceof InetSocketAddress internet)) {
+      throw new IllegalArgumentException("TLS needs a TCP address, not " + address);
+    }
+    var engine = tls.createSSLEngine(internet.getHostString(), internet.getPort());
+    engine.setUseClientMode(true);
+    var parameters = engine.getSSLParameters();
+    parameters.setEndpointIdentificationAlgorithm("HTTPS");
+    engine.setSSLParameters(parameters);
+    return engine;
+  }
+
+  private static NbdChannel open(SocketAddress address) throws IOException {
     if (address instanceof InetSocketAddress internet && internet.isUnresolved()) {
       throw new StorageException.NotFound(
           "cannot resolve host \"%s\"; check its name".formatted(internet.getHostString()));
@@ -121,7 +149,7 @@ public final class NbdClient implements BlockDevice {
     if (address instanceof InetSocketAddress) {
       channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
     }
-    return channel;
+    return new NbdChannel(channel);
   }
 
   /// Returns the server's user from the Unix socket's peer credentials; empty over TCP.
@@ -130,7 +158,7 @@ public final class NbdClient implements BlockDevice {
   public Optional<UserPrincipal> serverUser() throws IOException {
     return address instanceof InetSocketAddress
         ? Optional.empty()
-        : Optional.of(channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user());
+        : Optional.of(channel.socket().getOption(ExtendedSocketOptions.SO_PEERCRED).user());
   }
 
   /// The size at connection time.
@@ -264,7 +292,7 @@ public final class NbdClient implements BlockDevice {
         recordFailure(
             new StorageException.Failed("the connection to %s is closed".formatted(this)));
     // Do not wait for the lock: a sender may be blocked on a server that does not read.
-    if (channel.isOpen() && sendLock.tryLock()) {
+    if (channel.socket().isOpen() && sendLock.tryLock()) {
       try {
         transmit(NbdCommand.DISCONNECT, 0, 0, 0, 0, EMPTY);
       } catch (IOException e) {

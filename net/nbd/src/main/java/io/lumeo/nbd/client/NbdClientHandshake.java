@@ -4,16 +4,19 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.nbd.NbdExportInfo;
+import io.lumeo.nbd.SocketAddressFormatter;
+import io.lumeo.nbd.protocol.NbdChannel;
 import io.lumeo.nbd.protocol.NbdProtocol;
 import io.lumeo.nbd.server.NbdAllocationContext;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
-import java.nio.channels.SocketChannel;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import javax.net.ssl.SSLEngine;
+import org.jspecify.annotations.Nullable;
 
 /// The client side of the NBD handshake.
 final class NbdClientHandshake {
@@ -21,22 +24,25 @@ final class NbdClientHandshake {
   private static final int DEFAULT_PREFERRED_BYTES = 4096;
   private static final int DEFAULT_PAYLOAD_BYTES = 32 << 20;
 
-  private final SocketChannel channel;
+  private final NbdChannel channel;
 
-  private NbdClientHandshake(SocketChannel channel) {
+  private NbdClientHandshake(NbdChannel channel) {
     this.channel = channel;
   }
 
   /// Selects an export, enabling every supported feature that the server offers.
-  static NbdNegotiatedParameters negotiate(SocketChannel channel, String exportName)
-      throws IOException {
+  static NbdNegotiatedParameters negotiate(
+      NbdChannel channel, String exportName, @Nullable SSLEngine tls) throws IOException {
     var handshake = new NbdClientHandshake(channel);
     handshake.exchangeFlags();
+    if (tls != null) {
+      handshake.startTls(tls);
+    }
     return handshake.negotiate(exportName);
   }
 
   /// Requests the export list and ends the negotiation.
-  static List<NbdExportInfo> list(SocketChannel channel) throws IOException {
+  static List<NbdExportInfo> list(NbdChannel channel) throws IOException {
     var handshake = new NbdClientHandshake(channel);
     handshake.exchangeFlags();
     var exports = new ArrayList<NbdExportInfo>();
@@ -65,15 +71,25 @@ final class NbdClientHandshake {
   private void exchangeFlags() throws IOException {
     var greeting = read(2 * Long.BYTES + Short.BYTES);
     if (greeting.getLong() != NbdProtocol.NBDMAGIC || greeting.getLong() != NbdProtocol.IHAVEOPT) {
-      throw new IOException("%s is not an NBD server".formatted(channel.getRemoteAddress()));
+      throw new IOException(
+          "%s is not an NBD server".formatted(channel.socket().getRemoteAddress()));
     }
     int flags = Short.toUnsignedInt(greeting.getShort());
     if ((flags & NbdProtocol.FLAG_FIXED_NEWSTYLE) == 0) {
       throw new StorageException.Unsupported(
           "the NBD server at %s is too old: it lacks fixed newstyle negotiation"
-              .formatted(channel.getRemoteAddress()));
+              .formatted(channel.socket().getRemoteAddress()));
     }
     write(ByteBuffer.allocate(Integer.BYTES).putInt(flags & 3).flip());
+  }
+
+  private void startTls(SSLEngine engine) throws IOException {
+    if (!tryOption(NbdProtocol.OPT_STARTTLS, new byte[0])) {
+      throw new StorageException.Unsupported(
+          "the NBD server at %s does not offer TLS; check the address"
+              .formatted(SocketAddressFormatter.format(channel.socket().getRemoteAddress())));
+    }
+    channel.startTls(engine, Runnable::run);
   }
 
   private NbdNegotiatedParameters negotiate(String exportName) throws IOException {

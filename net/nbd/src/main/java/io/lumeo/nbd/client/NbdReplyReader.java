@@ -4,6 +4,7 @@ import static io.lumeo.nbd.protocol.NbdProtocol.U16;
 import static io.lumeo.nbd.protocol.NbdProtocol.U32;
 import static io.lumeo.nbd.protocol.NbdProtocol.U64;
 
+import io.lumeo.nbd.protocol.NbdChannel;
 import io.lumeo.nbd.protocol.NbdCommand;
 import io.lumeo.nbd.protocol.NbdError;
 import io.lumeo.nbd.protocol.NbdProtocol;
@@ -14,7 +15,6 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
-import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
@@ -33,13 +33,13 @@ final class NbdReplyReader {
   private static final int BUFFER_BYTES = 64 << 10;
   private static final int DESCRIPTOR_BYTES = 2 * Integer.BYTES;
 
-  private final SocketChannel channel;
+  private final NbdChannel channel;
   private final PendingRequests pending;
   private final NativeBuffer buffer = new NativeBuffer(BUFFER_BYTES);
   private int position;
   private int limit;
 
-  NbdReplyReader(SocketChannel channel, PendingRequests pending) {
+  NbdReplyReader(NbdChannel channel, PendingRequests pending) {
     this.channel = channel;
     this.pending = pending;
   }

@@ -49,6 +49,7 @@ public final class NbdProtocol {
   public static final int REP_ERR_POLICY = 0x8000_0002;
   public static final int REP_ERR_INVALID = 0x8000_0003;
   public static final int REP_ERR_PLATFORM = 0x8000_0004;
+  public static final int REP_ERR_TLS_REQD = 0x8000_0005;
   public static final int REP_ERR_UNKNOWN = 0x8000_0006;
   public static final int REP_ERR_SHUTDOWN = 0x8000_0007;
   public static final int REP_ERR_TOO_BIG = 0x8000_0009;

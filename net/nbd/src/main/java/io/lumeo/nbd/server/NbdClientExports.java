@@ -6,6 +6,7 @@ import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.NbdExportPrefix;
 import io.lumeo.nbd.NbdExportProvider;
 import java.io.IOException;
+import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.regex.Pattern;
 import jdk.net.UnixDomainPrincipal;
@@ -41,6 +42,9 @@ final class NbdClientExports implements NbdExportProvider {
     trimZeroes = name.startsWith(NbdExportPrefix.TRIM_ZEROES);
     return openPrefixed(name.substring(trimZeroes ? NbdExportPrefix.TRIM_ZEROES.length() : 0));
   }
+
+  /// Identifies the client by its trusted TLS certificate.
+  void authenticate(X509Certificate certificate) {}
 
   /// Whether the last export was opened with [NbdExportPrefix#TRIM_ZEROES].
   boolean trimZeroes() {

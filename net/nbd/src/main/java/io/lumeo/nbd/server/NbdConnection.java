@@ -2,6 +2,7 @@ package io.lumeo.nbd.server;
 
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.SocketAddressFormatter;
+import io.lumeo.nbd.protocol.NbdChannel;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
@@ -25,6 +26,8 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
   private static final System.Logger LOG = System.getLogger(NbdConnection.class.getName());
 
   private final SocketChannel channel;
+  private final NbdChannel stream;
+  private final @Nullable NbdTlsAcceptor tls;
   private final NbdConnectionLimiter<NbdConnection> limiter;
   private final NbdServer server;
   private final NbdClientExports exports;
@@ -38,11 +41,14 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
 
   NbdConnection(
       SocketChannel channel,
+      @Nullable NbdTlsAcceptor tls,
       NbdConnectionLimiter<NbdConnection> limiter,
       NbdServer server,
       NbdClientExports exports,
       NbdServerContext resources) {
     this.channel = channel;
+    this.stream = new NbdChannel(channel);
+    this.tls = tls;
     this.limiter = limiter;
     this.server = server;
     this.exports = exports;
@@ -133,7 +139,7 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
     try {
       next =
           new NbdRequestProcessor(
-              channel,
+              stream,
               session,
               exports.trimZeroes(),
               resources,
@@ -159,7 +165,8 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
       configure();
       var session =
           NbdServerHandshake.run(
-              channel,
+              stream,
+              tls,
               exports,
               resources.limits(),
               () -> draining,

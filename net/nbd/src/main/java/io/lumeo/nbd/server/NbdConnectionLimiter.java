@@ -7,11 +7,12 @@ import java.net.SocketAddress;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.HexFormat;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 
 /// Limits the connections of one listener. Each listener has its own limiter, so a flood on a TCP
 /// port does not affect the Unix socket.
@@ -52,9 +53,11 @@ final class NbdConnectionLimiter<C> {
   private boolean admit(C connection, String source, boolean isLimited) {
     boolean admitted;
     if (isLimited && countFrom(source) >= limits.connectionsPerAddress()) {
-      admitted = evictOldest(other -> source.equals(sources.get(other)));
+      admitted = evictOldest(source);
     } else {
-      admitted = sources.size() < limits.connections() || evictOldest(_ -> true);
+      admitted =
+          sources.size() < limits.connections()
+              || busiestSource().map(this::evictOldest).orElse(false);
     }
     if (admitted) {
       sources.put(connection, source);
@@ -88,8 +91,17 @@ final class NbdConnectionLimiter<C> {
     return sources.values().stream().filter(source::equals).count();
   }
 
-  private boolean evictOldest(Predicate<C> filter) {
-    var oldest = handshaking.stream().filter(filter).findFirst();
+  /// The source with the most handshakes, so that a flood from several addresses evicts only
+  /// itself.
+  private Optional<String> busiestSource() {
+    var counts = new LinkedHashMap<String, Integer>();
+    handshaking.forEach(connection -> counts.merge(sources.get(connection), 1, Integer::sum));
+    return counts.entrySet().stream().max(Map.Entry.comparingByValue()).map(Map.Entry::getKey);
+  }
+
+  private boolean evictOldest(String source) {
+    var oldest =
+        handshaking.stream().filter(other -> source.equals(sources.get(other))).findFirst();
     if (oldest.isEmpty() || evicted.size() >= limits.connections()) {
       return false;
     }

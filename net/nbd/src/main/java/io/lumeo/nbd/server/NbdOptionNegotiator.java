@@ -27,6 +27,8 @@ final class NbdOptionNegotiator implements Closeable {
   enum NextPhase {
     /// Another option.
     OPTION,
+    /// The TLS handshake, once the replies are sent.
+    TLS,
     /// The transmission phase, once the replies are sent.
     TRANSMISSION,
     /// The end of the connection, once the replies are sent.
@@ -43,6 +45,7 @@ final class NbdOptionNegotiator implements Closeable {
   private final BooleanSupplier shuttingDown;
   private final NbdOptionReplyEncoder replies = new NbdOptionReplyEncoder();
 
+  private NbdTlsState tls;
   private boolean fixedNewstyle;
   private boolean zeroes = true;
   private boolean structuredReplies;
@@ -52,7 +55,9 @@ final class NbdOptionNegotiator implements Closeable {
 
   private record OpenedExport(String name, NbdExport export) {}
 
-  NbdOptionNegotiator(NbdExportProvider exports, NbdLimits limits, BooleanSupplier shuttingDown) {
+  NbdOptionNegotiator(
+      NbdExportProvider exports, NbdLimits limits, NbdTlsState tls, BooleanSupplier shuttingDown) {
+    this.tls = tls;
     this.exports = exports;
     this.limits = limits;
     this.shuttingDown = shuttingDown;
@@ -101,7 +106,13 @@ final class NbdOptionNegotiator implements Closeable {
           ? NextPhase.END
           : reject(option, NbdProtocol.REP_ERR_SHUTDOWN, "The server is shutting down");
     }
+    if (option != NbdProtocol.OPT_ABORT
+        && option != NbdProtocol.OPT_STARTTLS
+        && (tls == NbdTlsState.REQUIRED || tls == NbdTlsState.ANONYMOUS)) {
+      return option == NbdProtocol.OPT_EXPORT_NAME ? NextPhase.END : rejectUnauthenticated(option);
+    }
     return switch (option) {
+      case NbdProtocol.OPT_STARTTLS -> startTls(data);
       case NbdProtocol.OPT_EXPORT_NAME -> exportName(data);
       case NbdProtocol.OPT_ABORT -> abort();
       case NbdProtocol.OPT_LIST -> list(data);
@@ -112,6 +123,15 @@ final class NbdOptionNegotiator implements Closeable {
           metaContext(option, data);
       default -> reject(option, NbdProtocol.REP_ERR_UNSUP, "The option is not supported");
     };
+  }
+
+  /// Forgets every option after [NextPhase#TLS]: an attacker could have sent them.
+  void restart(NbdTlsState encrypted) throws IOException {
+    tls = encrypted;
+    structuredReplies = false;
+    contexts = List.of();
+    contextsSelectedFor = null;
+    close();
   }
 
   ByteBuffer takeReplies() {
@@ -155,6 +175,35 @@ final class NbdOptionNegotiator implements Closeable {
     } catch (IOException _) {
       return NextPhase.END; // this option has no error reply, so disconnect
     }
+  }
+
+  private NextPhase startTls(ByteBuffer data) {
+    int option = NbdProtocol.OPT_STARTTLS;
+    if (data.hasRemaining()) {
+      return reject(option, NbdProtocol.REP_ERR_INVALID, "STARTTLS takes no data");
+    }
+    return switch (tls) {
+      case UNAVAILABLE ->
+          reject(option, NbdProtocol.REP_ERR_UNSUP, "this address does not offer TLS");
+      case ANONYMOUS, AUTHENTICATED ->
+          reject(option, NbdProtocol.REP_ERR_INVALID, "TLS has already started");
+      case OFFERED, REQUIRED -> {
+        replies.ack(option);
+        yield NextPhase.TLS;
+      }
+    };
+  }
+
+  private NextPhase rejectUnauthenticated(int option) {
+    return tls == NbdTlsState.REQUIRED
+        ? reject(
+            option,
+            NbdProtocol.REP_ERR_TLS_REQD,
+            "this server requires TLS; connect to nbds:// with the credentials of a grant")
+        : reject(
+            option,
+            NbdProtocol.REP_ERR_POLICY,
+            "the client has no certificate from this server's CA; use the credentials of a grant");
   }
 
   private NextPhase abort() {

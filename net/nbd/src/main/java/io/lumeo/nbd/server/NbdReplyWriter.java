@@ -1,6 +1,7 @@
 package io.lumeo.nbd.server;
 
 import io.lumeo.block.BlockDevice;
+import io.lumeo.nbd.protocol.NbdChannel;
 import io.lumeo.nbd.protocol.NbdCommand;
 import io.lumeo.nbd.protocol.NbdError;
 import io.lumeo.nbd.protocol.NbdProtocol;
@@ -11,7 +12,6 @@ import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
-import java.nio.channels.SocketChannel;
 import java.util.concurrent.locks.ReentrantLock;
 
 /// Writes replies in the transmission phase, batching many into one socket write. Replies never
@@ -29,7 +29,7 @@ final class NbdReplyWriter {
 
   private static final System.Logger LOG = System.getLogger(NbdReplyWriter.class.getName());
 
-  private final SocketChannel channel;
+  private final NbdChannel channel;
   private final NativeBufferPool pool;
   private final boolean structured;
   private final NativeBuffer buffer;
@@ -39,8 +39,7 @@ final class NbdReplyWriter {
   private int end; // guarded by lock, as are the buffer and `broken`
   private boolean broken;
 
-  NbdReplyWriter(
-      SocketChannel channel, NativeBufferPool pool, int bufferBytes, boolean structured) {
+  NbdReplyWriter(NbdChannel channel, NativeBufferPool pool, int bufferBytes, boolean structured) {
     this.channel = channel;
     this.pool = pool;
     this.structured = structured;
@@ -223,9 +222,17 @@ final class NbdReplyWriter {
     }
   }
 
-  /// Releases the buffer. No replies may be added afterwards.
+  /// Ends the stream and releases the buffer. No replies may be added afterwards.
   void close() {
-    pool.release(buffer);
+    stallTimer.begin();
+    try {
+      channel.finishOutput();
+    } catch (IOException e) {
+      LOG.log(Level.DEBUG, "The client disconnected first", e);
+    } finally {
+      stallTimer.end();
+      pool.release(buffer);
+    }
   }
 
   private boolean ensureSpace(int lengthBytes) {
@@ -256,11 +263,7 @@ final class NbdReplyWriter {
     try {
       var last = pieces[pieces.length - 1];
       while (last.hasRemaining()) {
-        if (pieces.length == 1) {
-          channel.write(last);
-        } else {
-          channel.write(pieces);
-        }
+        channel.write(pieces);
         stallTimer.begin();
       }
     } catch (IOException e) {

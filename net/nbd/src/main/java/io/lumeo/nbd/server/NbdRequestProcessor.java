@@ -3,6 +3,7 @@ package io.lumeo.nbd.server;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
+import io.lumeo.nbd.protocol.NbdChannel;
 import io.lumeo.nbd.protocol.NbdCommand;
 import io.lumeo.nbd.protocol.NbdError;
 import io.lumeo.nbd.protocol.NbdProtocol;
@@ -11,7 +12,6 @@ import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -110,7 +110,7 @@ final class NbdRequestProcessor {
   /// @param trimZeroes whether a trimmed range must read as zeroes
   /// @param onEnd called once, after reading has ended and the last request has completed
   NbdRequestProcessor(
-      SocketChannel channel,
+      NbdChannel channel,
       NbdHandshakeResult session,
       boolean trimZeroes,
       NbdServerContext resources,

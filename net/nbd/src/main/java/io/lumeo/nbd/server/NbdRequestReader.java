@@ -1,9 +1,9 @@
 package io.lumeo.nbd.server;
 
+import io.lumeo.nbd.protocol.NbdChannel;
 import java.io.EOFException;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
-import java.nio.channels.SocketChannel;
 
 /// Reads requests in the transmission phase, buffering so that one socket read yields many
 /// requests.
@@ -15,14 +15,14 @@ import java.nio.channels.SocketChannel;
 final class NbdRequestReader {
   private static final int LARGE_BYTES = 32 << 10;
 
-  private final SocketChannel channel;
+  private final NbdChannel channel;
   private final NativeBufferPool pool;
   private final StallTimer stallTimer = new StallTimer();
   private NativeBuffer buffer;
   private int position;
   private int limit;
 
-  NbdRequestReader(SocketChannel channel, NativeBufferPool pool, int bufferBytes) {
+  NbdRequestReader(NbdChannel channel, NativeBufferPool pool, int bufferBytes) {
     this.channel = channel;
     this.pool = pool;
     this.buffer = pool.acquire(bufferBytes);

@@ -1,10 +1,12 @@
 package io.lumeo.nbd.server;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportProvider;
 import io.lumeo.nbd.NbdExportStatistics;
 import io.lumeo.nbd.NbdLimits;
 import io.lumeo.nbd.NbdServerStatistics;
+import io.lumeo.nbd.SocketAddressFormatter;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -25,6 +27,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
 import jdk.net.UnixDomainPrincipal;
 import org.jspecify.annotations.Nullable;
 
@@ -34,9 +38,9 @@ import org.jspecify.annotations.Nullable;
 /// var server = NbdServer.builder(exports).listen(new InetSocketAddress("127.0.0.1", 10809)).start();
 /// ```
 ///
-/// Supports fixed newstyle negotiation, structured replies, `base:allocation` and `lumeo:space`,
-/// multiple connections per export, and all commands except RESIZE. Replies are sent in completion
-/// order. Thread-safe.
+/// Supports fixed newstyle negotiation, TLS, structured replies, `base:allocation` and
+/// `lumeo:space`, multiple connections per export, and all commands except RESIZE. Replies are sent
+/// in completion order. Thread-safe.
 public final class NbdServer implements Closeable {
   /// The port that is registered for NBD.
   public static final int DEFAULT_PORT = 10809;
@@ -74,12 +78,14 @@ public final class NbdServer implements Closeable {
     private IntFunction<NativeBuffer> allocator = NativeBuffer::new;
     private ElasticThreadPool readers = NbdServerContext.unlimitedReaders();
     private LongSupplier clock = System::nanoTime;
+    private @Nullable Supplier<SSLContext> tls;
 
     private Builder(NbdExportProvider exports) {
       this.exports = exports;
     }
 
-    /// Listens on a TCP port; 0 selects a free port. May be called several times.
+    /// Listens on a TCP port; 0 selects a free port. May be called several times. Any address but
+    /// loopback needs [#tls].
     public Builder listen(InetSocketAddress address) {
       addresses.add(address);
       return this;
@@ -98,6 +104,15 @@ public final class NbdServer implements Closeable {
     public Builder listenShared(UnixDomainSocketAddress address) {
       shared.add(address);
       return listen(address);
+    }
+
+    /// Enables TLS with client certificates on the TCP ports. It is optional on a loopback address,
+    /// and required of every client on any other.
+    ///
+    /// @param contexts called for each handshake, so that certificates can be replaced
+    public Builder tls(Supplier<SSLContext> contexts) {
+      tls = contexts;
+      return this;
     }
 
     /// Sets the limits; the default is [NbdLimits#DEFAULT].
@@ -132,14 +147,31 @@ public final class NbdServer implements Closeable {
           new NbdServer(exports, NbdServerContext.create(limits, allocator, readers, clock));
       try {
         for (var address : addresses) {
+          if (tls == null && isRemote(address)) {
+            throw new StorageException.InvalidArgument(
+                "cannot serve NBD on %s without TLS; listen on 127.0.0.1"
+                    .formatted(SocketAddressFormatter.format(address)));
+          }
           server.listeners.add(NbdListener.open(address, shared.contains(address)));
         }
       } catch (IOException | RuntimeException e) {
         server.close();
         throw e;
       }
-      server.listeners.forEach(server::serve);
+      server.listeners.forEach(listener -> server.serve(listener, tlsFor(listener.address())));
       return server;
+    }
+
+    private @Nullable NbdTlsAcceptor tlsFor(SocketAddress address) {
+      return tls != null && address instanceof InetSocketAddress
+          ? new NbdTlsAcceptor(tls, isRemote(address))
+          : null;
+    }
+
+    private static boolean isRemote(SocketAddress address) {
+      return address instanceof InetSocketAddress internet
+          && !internet.isUnresolved()
+          && !internet.getAddress().isLoopbackAddress();
     }
   }
 
@@ -235,19 +267,21 @@ public final class NbdServer implements Closeable {
     return counters.computeIfAbsent(exportName, _ -> new NbdExportCounters());
   }
 
-  private void serve(NbdListener listener) {
+  private void serve(NbdListener listener, @Nullable NbdTlsAcceptor tls) {
     var limiter = new NbdConnectionLimiter<NbdConnection>(resources.limits(), this::evict);
-    listener.start((channel, from, otherUser) -> accept(limiter, channel, from, otherUser));
+    listener.start((channel, from, otherUser) -> accept(limiter, tls, channel, from, otherUser));
   }
 
   private void accept(
       NbdConnectionLimiter<NbdConnection> limiter,
+      @Nullable NbdTlsAcceptor tls,
       SocketChannel channel,
       SocketAddress from,
       @Nullable UnixDomainPrincipal otherUser) {
     accepted.increment();
     var connection =
-        new NbdConnection(channel, limiter, this, new NbdClientExports(this, otherUser), resources);
+        new NbdConnection(
+            channel, tls, limiter, this, new NbdClientExports(this, otherUser), resources);
     synchronized (connections) {
       if (closed
           || !(otherUser == null

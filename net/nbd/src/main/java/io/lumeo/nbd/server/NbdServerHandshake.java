@@ -1,12 +1,12 @@
 package io.lumeo.nbd.server;
 
-import io.lumeo.nbd.NbdExportProvider;
 import io.lumeo.nbd.NbdLimits;
+import io.lumeo.nbd.protocol.NbdChannel;
 import io.lumeo.nbd.protocol.NbdProtocol;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.SocketChannel;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -14,28 +14,39 @@ import org.jspecify.annotations.Nullable;
 final class NbdServerHandshake {
   private static final int SKIP_BYTES = 8 << 10;
 
-  private final SocketChannel channel;
+  private final NbdChannel channel;
+  private final @Nullable NbdTlsAcceptor tls;
+  private final NbdClientExports exports;
   private final NbdOptionNegotiator negotiator;
 
-  private NbdServerHandshake(SocketChannel channel, NbdOptionNegotiator negotiator) {
+  private NbdServerHandshake(
+      NbdChannel channel,
+      @Nullable NbdTlsAcceptor tls,
+      NbdClientExports exports,
+      NbdOptionNegotiator negotiator) {
+    this.tls = tls;
+    this.exports = exports;
     this.channel = channel;
     this.negotiator = negotiator;
   }
 
   /// Runs the handshake. Returns null if the client ended the connection cleanly.
   ///
+  /// @param tls null if the listener does not offer TLS
   /// @param onExportSelected called when the client has selected an export, before the reply is
   ///   sent
   /// @throws IOException if the client violates the protocol or disconnects
   static @Nullable NbdHandshakeResult run(
-      SocketChannel channel,
-      NbdExportProvider exports,
+      NbdChannel channel,
+      @Nullable NbdTlsAcceptor tls,
+      NbdClientExports exports,
       NbdLimits limits,
       BooleanSupplier shuttingDown,
       Runnable onExportSelected)
       throws IOException {
-    try (var negotiator = new NbdOptionNegotiator(exports, limits, shuttingDown)) {
-      return new NbdServerHandshake(channel, negotiator).run(onExportSelected);
+    var state = tls == null ? NbdTlsState.UNAVAILABLE : tls.initialState();
+    try (var negotiator = new NbdOptionNegotiator(exports, limits, state, shuttingDown)) {
+      return new NbdServerHandshake(channel, tls, exports, negotiator).run(onExportSelected);
     }
   }
 
@@ -53,14 +64,22 @@ final class NbdServerHandshake {
       writeFully(negotiator.takeReplies());
       switch (next) {
         case OPTION -> {}
+        case TLS -> startTls();
         case TRANSMISSION -> {
           return negotiator.takeSession();
         }
         case END -> {
+          channel.finishOutput();
           return null;
         }
       }
     }
+  }
+
+  private void startTls() throws IOException {
+    var certificate = Objects.requireNonNull(tls).accept(channel);
+    negotiator.restart(certificate.isPresent() ? NbdTlsState.AUTHENTICATED : NbdTlsState.ANONYMOUS);
+    certificate.ifPresent(exports::authenticate);
   }
 
   private NbdOptionNegotiator.NextPhase handleOption() throws IOException {

@@ -81,4 +81,13 @@ class NbdConnectionLimiterTest {
     return limiter.admit(
         connection, new InetSocketAddress(InetAddress.ofLiteral(address), 40_000 + connection));
   }
+
+  @Test
+  void floodAtTheTotalLimitEvictsTheBusiestAddress() {
+    admit(1, "192.0.2.1");
+    admit(2, "192.0.2.2");
+    admit(3, "192.0.2.2");
+    assertThat(admit(4, "192.0.2.3")).isTrue();
+    assertThat(evicted).containsExactly(2);
+  }
 }

@@ -32,7 +32,9 @@ class NbdOptionNegotiatorTest {
 
   @BeforeEach
   void start() {
-    negotiator = new NbdOptionNegotiator(exports, NbdLimits.DEFAULT, () -> shuttingDown);
+    negotiator =
+        new NbdOptionNegotiator(
+            exports, NbdLimits.DEFAULT, NbdTlsState.UNAVAILABLE, () -> shuttingDown);
     assertThat(negotiator.acceptClientFlags(3)).isTrue();
   }
 
@@ -193,7 +195,8 @@ class NbdOptionNegotiatorTest {
   @Test
   void anExportMayHaveContextsOfItsOwn() {
     var told = TestExports.of("told", new MemoryDevice(5));
-    negotiator = new NbdOptionNegotiator(told, NbdLimits.DEFAULT, () -> false);
+    negotiator =
+        new NbdOptionNegotiator(told, NbdLimits.DEFAULT, NbdTlsState.UNAVAILABLE, () -> false);
     negotiator.acceptClientFlags(3);
     structured();
     ask(NbdProtocol.OPT_LIST_META_CONTEXT, RawNbdClient.contexts("told"));
@@ -284,7 +287,8 @@ class NbdOptionNegotiatorTest {
             throw failure;
           }
         };
-    negotiator = new NbdOptionNegotiator(failing, NbdLimits.DEFAULT, () -> false);
+    negotiator =
+        new NbdOptionNegotiator(failing, NbdLimits.DEFAULT, NbdTlsState.UNAVAILABLE, () -> false);
     negotiator.acceptClientFlags(3);
     structured();
     ask(NbdProtocol.OPT_GO, RawNbdClient.info("disk"));

@@ -1,6 +1,4 @@
-package io.lumeo.alerts;
-
-import static org.assertj.core.api.Assertions.assertThat;
+package io.lumeo.testing;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -9,11 +7,15 @@ import java.security.KeyStore;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
+import org.jspecify.annotations.Nullable;
 
 /// A certificate for `hook.example` and 127.0.0.1, with an SSL context that trusts it.
 public record TestCertificate(Path file, SSLContext context) {
   public static final String PASSWORD = "changeit";
 
+  /// Creates a self-signed certificate in `directory`.
+  ///
+  /// @throws IOException if `keytool` fails
   public static TestCertificate in(Path directory)
       throws IOException, InterruptedException, GeneralSecurityException {
     var file = directory.resolve("key.p12");
@@ -39,14 +41,29 @@ public record TestCertificate(Path file, SSLContext context) {
                 file.toString())
             .redirectErrorStream(true)
             .start();
-    assertThat(keytool.waitFor()).isZero();
-    var store = KeyStore.getInstance(file.toFile(), PASSWORD.toCharArray());
+    if (keytool.waitFor() != 0) {
+      throw new IOException("keytool could not create " + file);
+    }
+    return new TestCertificate(file, context(file, file));
+  }
+
+  /// Returns a context that trusts this certificate, and presents another one or none.
+  ///
+  /// @throws IOException if a key store cannot be read
+  public SSLContext contextPresenting(@Nullable TestCertificate other)
+      throws IOException, GeneralSecurityException {
+    return context(other == null ? null : other.file, file);
+  }
+
+  private static SSLContext context(@Nullable Path own, Path trusted)
+      throws IOException, GeneralSecurityException {
+    var password = PASSWORD.toCharArray();
     var keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-    keys.init(store, PASSWORD.toCharArray());
+    keys.init(own == null ? null : KeyStore.getInstance(own.toFile(), password), password);
     var trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-    trust.init(store);
+    trust.init(KeyStore.getInstance(trusted.toFile(), password));
     var context = SSLContext.getInstance("TLS");
     context.init(keys.getKeyManagers(), trust.getTrustManagers(), null);
-    return new TestCertificate(file, context);
+    return context;
   }
 }
