@@ -134,6 +134,8 @@ export const problemsZh: Record<string, string> = {
   'metadata-snapshot-held.meaning': '在它被释放之前，被替换的元数据块会一直被占用。如果现在没有 thin_delta 或 thin_ls 在运行，说明有一次被中断。',
   'pool-inactive.title': '某{term}未激活：{host} 上的 {object}',
   'pool-inactive.meaning': '无法得知它的使用率，也无法得知它能否启动。',
+  'nbd-certificate-expiring.title': 'NBD 证书即将过期或已过期：{host} 上的 {object}',
+  'nbd-certificate-expiring.meaning': '证书过期后，其他机器上的客户端将无法使用其卷。',
   'trash-expired.title': '某卷在回收站中已超期：{host} 上的 {object}',
   'trash-expired.meaning': '在彻底删除之前，它仍占用空间。',
   'inspection-left.title': '检查时创建的克隆被遗留了下来：{host} 上的 {object}',

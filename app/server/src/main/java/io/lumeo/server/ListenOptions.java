@@ -19,10 +19,16 @@ final class ListenOptions {
             + " use), or that socket plus a TCP address such as "
             + ServerOptions.NBD_ADDRESS
             + ".",
-        "NBD on TCP has no authentication: every local user can read and write the volumes."
+        "On loopback, every local user can read and write the volumes. Any other address requires TLS and a grant; see 'lumeo volume grant'."
       },
       defaultValue = NbdListeners.UNIX)
   private String nbd = NbdListeners.UNIX;
+
+  @Option(
+      names = "--nbd-name",
+      paramLabel = "HOST",
+      description = "Add a name or address that NBD clients dial to the certificate; repeatable.")
+  private List<String> nbdNames = new ArrayList<>();
 
   @Option(
       names = "--rest",
@@ -39,7 +45,8 @@ final class ListenOptions {
 
   NbdListeners nbd(Path directory) throws IOException {
     return NbdListeners.of(
-        nbd, socket == null ? directory.resolve(RunningServerInfo.SOCKET) : socket);
+            nbd, socket == null ? directory.resolve(RunningServerInfo.SOCKET) : socket)
+        .withNames(nbdNames);
   }
 
   InetSocketAddress rest() throws IOException {
@@ -49,6 +56,7 @@ final class ListenOptions {
   /// These options as command-line arguments that work in any directory.
   List<String> arguments() {
     var arguments = new ArrayList<>(List.of("--nbd=" + nbd, "--rest=" + rest));
+    nbdNames.forEach(name -> arguments.add("--nbd-name=" + name));
     if (socket != null) {
       arguments.add("--socket=" + socket.toAbsolutePath());
     }

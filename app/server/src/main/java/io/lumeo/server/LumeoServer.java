@@ -197,7 +197,9 @@ public final class LumeoServer implements AutoCloseable {
         restAddress().getAddress().getHostAddress(),
         restAddress().getPort(),
         nbdSocket().map(Path::toString).orElse(null),
-        tcp.map(address -> address.getAddress().getHostAddress()).orElse(null),
+        tcp.map(address ->
+                pool.flatMap(ServedPool::nbdName).orElse(address.getAddress().getHostAddress()))
+            .orElse(null),
         tcp.map(InetSocketAddress::getPort).orElse(null),
         BuildVersion.current(),
         Instant.now(),

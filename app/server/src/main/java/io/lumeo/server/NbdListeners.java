@@ -1,17 +1,26 @@
 package io.lumeo.server;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.cluster.network.NbdServerNames;
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// The sockets that NBD listens on.
 ///
 /// @param socket the Unix socket, or null for none
 /// @param address where on TCP, or null for nowhere; port 0 takes a free one
-public record NbdListeners(@Nullable Path socket, @Nullable InetSocketAddress address) {
+/// @param names the host names and addresses that clients dial, besides those of this machine
+public record NbdListeners(
+    @Nullable Path socket, @Nullable InetSocketAddress address, List<String> names) {
   static final String NONE = "none";
   static final String UNIX = "unix";
+
+  public NbdListeners(@Nullable Path socket, @Nullable InetSocketAddress address) {
+    this(socket, address, List.of());
+  }
 
   /// Reads `none`, `unix`, or the address of a TCP port, which is open beside the socket.
   static NbdListeners of(String text, Path socket) throws StorageException {
@@ -23,5 +32,18 @@ public record NbdListeners(@Nullable Path socket, @Nullable InetSocketAddress ad
               socket,
               ServerOptions.address(text, ServerOptions.NBD_ADDRESS + ", 10809, unix or none"));
     };
+  }
+
+  /// Returns a copy with these names, followed by the host name of the address if it has one.
+  NbdListeners withNames(List<String> given) throws IOException {
+    NbdServerNames.validate(given);
+    return address == null
+        ? this
+        : new NbdListeners(socket, address, NbdServerNames.including(address, given));
+  }
+
+  /// Whether other machines can connect, and TLS is therefore required.
+  boolean isRemote() {
+    return address != null && !address.getAddress().isLoopbackAddress();
   }
 }

@@ -6,11 +6,13 @@ import io.lumeo.nbd.NbdContentId;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.NbdExportProvider;
+import io.lumeo.nbd.NbdGrant;
 import io.lumeo.nbd.NbdMetadataContext;
 import io.lumeo.pools.NbdExportController;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.server.cluster.ChangedBlocksMetadataContext;
 import io.lumeo.service.client.ReconnectingClientMarker;
+import io.lumeo.storage.naming.VolumeGrant;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.IncompleteCopyValidator;
@@ -21,6 +23,7 @@ import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -28,6 +31,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Exports a pool's volumes over NBD, by their [io.lumeo.storage.naming.NbdExportNameResolver]. New
@@ -69,24 +73,60 @@ public final class PoolNbdExports implements NbdExportProvider {
   /// volume.
   @Override
   public NbdExport open(String name) throws IOException {
-    return open(find(name));
+    return open(find(name), null);
   }
 
   @Override
-  public Optional<NbdExport> openGranted(String name, String user, String group)
-      throws IOException {
-    ThinVolume volume;
-    try {
-      volume = volumes.get(name);
-    } catch (StorageException.NotFound | StorageException.InvalidArgument _) {
-      return Optional.empty(); // the client must not learn which volumes exist
-    }
-    return isListed(volume) && VolumeTags.isGranted(volume.tags(), user, group)
-        ? Optional.of(open(volume))
-        : Optional.empty();
+  public List<NbdGrant> grants() {
+    return volumes.list().stream().flatMap(this::grantsOf).toList();
   }
 
-  private NbdExport open(ThinVolume volume) throws IOException {
+  @Override
+  public List<NbdGrant> grantsOfOpenExports(List<NbdGrant> held) throws IOException {
+    var current = new ArrayList<NbdGrant>();
+    for (var grant : held) {
+      volumeOf(grant).stream().flatMap(this::grantsOf).forEach(current::add);
+    }
+    return current;
+  }
+
+  @Override
+  public NbdExport openGranted(NbdGrant grant, boolean reconnects) throws IOException {
+    var volume =
+        volumeOf(grant)
+            .orElseThrow(() ->
+                new StorageException.NotFound("'%s' has been deleted".formatted(grant.export())));
+    var export = open(volume, grant);
+    return reconnects ? export.forReconnectingClient() : export;
+  }
+
+  private Stream<NbdGrant> grantsOf(ThinVolume volume) {
+    return VolumeGrant.in(volume.tags()).stream()
+        .filter(_ -> isListed(volume))
+        .map(it ->
+            new NbdGrant(
+                volumes.uuid(volume),
+                volume.name(),
+                it.principal(),
+                it.grantee(),
+                it.readOnly(),
+                it.expires()));
+  }
+
+  private Optional<ThinVolume> volumeOf(NbdGrant grant) throws IOException {
+    try {
+      var named = volumes.get(grant.export());
+      if (volumes.uuid(named).equals(grant.uuid())) {
+        return Optional.of(named);
+      }
+    } catch (StorageException.NotFound _) {
+      // It may have been renamed.
+    }
+    return volumes.list().stream().filter(it -> volumes.uuid(it).equals(grant.uuid())).findFirst();
+  }
+
+  /// @param grant null for a client that may use all volumes, and so may learn a clone's origin
+  private NbdExport open(ThinVolume volume, @Nullable NbdGrant grant) throws IOException {
     enter(volume);
     try {
       // Read again after entering: until then it could still be rolled back or moved to the trash.
@@ -100,7 +140,8 @@ public final class PoolNbdExports implements NbdExportProvider {
           volume.id(),
           volume.name(),
           volumes.open(volume.id()),
-          description(volume),
+          grant == null ? description(volume) : "volume",
+          grant,
           Optional.of(new NbdContentId(volumes.uuid(volume), VolumeTags.generationIn(tags))));
     } catch (IOException | RuntimeException e) {
       leave(volume.id());
@@ -273,11 +314,17 @@ public final class PoolNbdExports implements NbdExportProvider {
       String name,
       BlockDevice device,
       String description,
+      @Nullable NbdGrant grant,
       Optional<NbdContentId> contentId)
       implements NbdExport {
     @Override
+    public boolean readOnly() {
+      return device.isReadOnly() || (grant != null && grant.readOnly());
+    }
+
+    @Override
     public @Nullable NbdMetadataContext context(String context) throws IOException {
-      return context.startsWith(ChangedBlocksMetadataContext.NAMESPACE)
+      return grant == null && context.startsWith(ChangedBlocksMetadataContext.NAMESPACE)
           ? owner.changes(name, context.substring(ChangedBlocksMetadataContext.NAMESPACE.length()))
           : null;
     }
@@ -286,7 +333,7 @@ public final class PoolNbdExports implements NbdExportProvider {
     public NbdExport forReconnectingClient() {
       return device instanceof ThinDevice thin
           ? new VolumeExport(
-              owner, id, name, new MappingCommittingDevice(thin), description, contentId)
+              owner, id, name, new MappingCommittingDevice(thin), description, grant, contentId)
           : this;
     }
 
@@ -300,7 +347,9 @@ public final class PoolNbdExports implements NbdExportProvider {
     /// Snapshots only: a volume changes while it is read.
     @Override
     public List<String> contexts() {
-      return device.isReadOnly() ? List.of(ChangedBlocksMetadataContext.NAMESPACE) : List.of();
+      return grant == null && device.isReadOnly()
+          ? List.of(ChangedBlocksMetadataContext.NAMESPACE)
+          : List.of();
     }
 
     @Override

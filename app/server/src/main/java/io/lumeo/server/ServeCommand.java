@@ -17,6 +17,7 @@ import io.lumeo.thin.volume.PoolFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -88,11 +89,12 @@ final class ServeCommand implements Callable<Integer> {
             ? ServerOptions.address("127.0.0.1:0")
             : address(settings.listen());
     return settings.pool().isPresent()
-        ? LumeoServer.start(options(settings.pool().get(), rest), operations)
+        ? LumeoServer.start(options(settings.pool().get(), settings.names(), rest), operations)
         : LumeoServer.start(state, rest, operations);
   }
 
-  private static ServerOptions options(ServedPool pool, InetSocketAddress rest) throws IOException {
+  private static ServerOptions options(ServedPool pool, List<String> names, InetSocketAddress rest)
+      throws IOException {
     var socket = pool.socket().orElse(pool.directory().resolve(RunningServerInfo.SOCKET));
     return new ServerOptions(
         pool.directory(),
@@ -103,7 +105,8 @@ final class ServeCommand implements Callable<Integer> {
         switch (pool.nbd()) {
           case ServerSettings.NoNbd() -> new NbdListeners(null, null);
           case ServerSettings.UnixNbd() -> new NbdListeners(socket, null);
-          case ServerSettings.TcpNbd(var address) -> new NbdListeners(socket, address(address));
+          case ServerSettings.TcpNbd(var address) ->
+              new NbdListeners(socket, address(address)).withNames(names);
         },
         rest,
         true);

@@ -2,6 +2,9 @@ package io.lumeo.server;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
+import io.lumeo.cluster.network.NbdServerCredentials;
+import io.lumeo.cluster.network.NbdServerDirectory;
+import io.lumeo.cluster.network.NbdServerNames;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.nbd.NbdCommandStatistics;
 import io.lumeo.nbd.SocketAddressFormatter;
@@ -30,6 +33,7 @@ import java.net.URLEncoder;
 import java.net.UnixDomainSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -122,7 +126,17 @@ public final class ServedPool implements Closeable {
       builder.listenShared(UnixDomainSocketAddress.of(options.nbd().socket()));
     }
     if (options.nbd().address() != null) {
-      builder.listen(options.nbd().address());
+      var directory = NbdServerDirectory.in(options.directory());
+      var tls =
+          new NbdServerCredentials(
+              directory,
+              options.nbd().names(),
+              directory::issueServerCertificate,
+              InstantSource.system());
+      if (options.nbd().isRemote()) {
+        tls.refresh();
+      }
+      builder.listen(options.nbd().address()).tls(tls);
     }
     try {
       return builder.start();
@@ -193,6 +207,11 @@ public final class ServedPool implements Closeable {
                   volume,
                   clients().getOrDefault(volume.id(), List.of()),
                   io().getOrDefault(volume.name(), IoCountersView.NONE)));
+    }
+
+    @Override
+    public void onTagsChanged() {
+      nbd.enforceGrants();
     }
 
     @Override
@@ -271,7 +290,11 @@ public final class ServedPool implements Closeable {
   Optional<String> tcpUri(String volume) {
     return nbdAddress()
         .map(address ->
-            "nbd://%s/%s".formatted(SocketAddressFormatter.format(address), encode(volume)));
+            options.nbd().isRemote()
+                ? "nbds://%s/%s"
+                    .formatted(
+                        NbdServerNames.advertised(address, options.nbd().names()), encode(volume))
+                : "nbd://%s/%s".formatted(SocketAddressFormatter.format(address), encode(volume)));
   }
 
   private static String encode(String name) {
@@ -286,6 +309,11 @@ public final class ServedPool implements Closeable {
   /// The NBD TCP address, if enabled.
   Optional<InetSocketAddress> nbdAddress() {
     return nbdAddress;
+  }
+
+  /// The first name that the administrator gave the NBD server, if any.
+  Optional<String> nbdName() {
+    return options.nbd().names().stream().findFirst();
   }
 
   /// Whether this startup created the pool.

@@ -66,9 +66,7 @@ public record ServerOptions(
 
   /// Validates the options before anything is created.
   void check() throws IOException {
-    if (nbd.address() != null) {
-      requireLoopback("NBD", nbd.address());
-    }
+
     requireLoopback("REST", rest);
     if (nbd.socket() != null) {
       requireFits(nbd.socket().toAbsolutePath().toString());

@@ -103,6 +103,7 @@ final class StartupBanner {
   private String tcpWarning() {
     return server
         .nbdAddress()
+        .filter(address -> address.getAddress().isLoopbackAddress())
         .map(address ->
             """
 
@@ -122,6 +123,11 @@ final class StartupBanner {
     lines.add("%s volume list%s".formatted(lumeo, dirOption()));
     if (server.nbdSocket().isPresent()) {
       lines.add("sudo %s volume mount %s /mnt --fs ext4%s".formatted(lumeo, volume, dirOption()));
+    }
+    if (server.nbdAddress().filter(it -> !it.getAddress().isLoopbackAddress()).isPresent()) {
+      lines.add(
+          "%s volume grant %s --client host1 --credentials host1%s"
+              .formatted(lumeo, volume, dirOption()));
     }
     lines.add("%s snapshot create %s before%s".formatted(lumeo, volume, dirOption()));
     lines.add(

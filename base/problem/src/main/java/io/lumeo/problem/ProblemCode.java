@@ -86,6 +86,7 @@ public enum ProblemCode {
   MOUNT_WAITING(WARNING),
   POOL_DATA_DAMAGED(CRITICAL),
   SETTING_INEFFECTIVE(WARNING),
+  NBD_CERTIFICATE_EXPIRING(WARNING),
 
   // Alerts on systems with several nodes.
   NO_QUORUM(CRITICAL),

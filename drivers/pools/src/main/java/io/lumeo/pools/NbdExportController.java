@@ -32,6 +32,9 @@ public interface NbdExportController {
     return change.run();
   }
 
+  /// Disconnects the clients whose grants were among the removed tags.
+  default void onTagsChanged() {}
+
   /// An operation that runs while clients are locked out.
   @FunctionalInterface
   interface ExclusiveOperation<T> {

@@ -286,6 +286,7 @@ public class PoolHandle implements Closeable {
       exportController.runExclusively(volume, () -> volumes.relabel(volume.id(), name, tags));
     } else {
       volumes.relabel(volume.id(), name, tags);
+      exportController.onTagsChanged();
     }
   }
 

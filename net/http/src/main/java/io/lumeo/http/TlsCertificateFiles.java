@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
+import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.Signature;
 import java.security.cert.CertificateFactory;
@@ -19,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /// The PEM files with the server's TLS certificate chain and private key.
 public record TlsCertificateFiles(Path chain, Path key) {
@@ -30,15 +32,24 @@ public record TlsCertificateFiles(Path chain, Path key) {
   /// @throws StorageException.InvalidArgument if either is invalid, or the key does not match the
   ///   certificate
   public Tls read() throws IOException {
+    var entry = readEntry();
+    return Tls.builder()
+        .privateKey(entry.getPrivateKey())
+        .privateKeyCertChain(
+            Stream.of(entry.getCertificateChain()).map(X509Certificate.class::cast).toList())
+        .enabledProtocols(List.of("TLSv1.3", "TLSv1.2"))
+        .build();
+  }
+
+  /// Reads both files for a key store.
+  ///
+  /// @throws StorageException.InvalidArgument as for [#read]
+  public KeyStore.PrivateKeyEntry readEntry() throws IOException {
     try {
       var certificates = certificates();
       var privateKey = privateKey(certificates.getFirst());
       requireMatchingKey(privateKey, certificates.getFirst());
-      return Tls.builder()
-          .privateKey(privateKey)
-          .privateKeyCertChain(certificates)
-          .enabledProtocols(List.of("TLSv1.3", "TLSv1.2"))
-          .build();
+      return new KeyStore.PrivateKeyEntry(privateKey, certificates.toArray(X509Certificate[]::new));
     } catch (GeneralSecurityException | IllegalArgumentException e) {
       throw new StorageException.InvalidArgument(
           "%s and %s are not a valid certificate and key: %s"

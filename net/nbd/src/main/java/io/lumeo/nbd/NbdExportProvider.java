@@ -3,7 +3,6 @@ package io.lumeo.nbd;
 import io.lumeo.block.StorageException;
 import java.io.IOException;
 import java.util.List;
-import java.util.Optional;
 
 /// Lists and opens the exports of an NBD server. Implementations must be thread-safe.
 public interface NbdExportProvider {
@@ -25,15 +24,27 @@ public interface NbdExportProvider {
     return open(name).forReconnectingClient();
   }
 
-  /// Opens an export for another user on a [shared
-  /// socket][io.lumeo.nbd.server.NbdServer.Builder#listenShared], if it was granted to that user or
-  /// group. Empty otherwise, whether or not it exists.
+  /// Lists the current grants of all exports.
   ///
-  /// @param user the client's effective user name, or its id if it has no name
-  /// @param group its effective group, in the same form
-  /// @throws IOException if a granted export cannot be opened
-  default Optional<NbdExport> openGranted(String name, String user, String group)
-      throws IOException {
-    return Optional.empty();
+  /// @throws IOException if they cannot be listed
+  default List<NbdGrant> grants() throws IOException {
+    return List.of();
+  }
+
+  /// Lists at least the current grants of the exports that clients have open with `held`. Called
+  /// every second.
+  ///
+  /// @throws IOException if they cannot be listed
+  default List<NbdGrant> grantsOfOpenExports(List<NbdGrant> held) throws IOException {
+    return grants();
+  }
+
+  /// Opens the export of one of the [#grants]. The result must be read-only if the grant is, and
+  /// have no metadata context that reveals another export.
+  ///
+  /// @param reconnects as for [#openReconnecting]
+  /// @throws IOException if the export cannot be opened
+  default NbdExport openGranted(NbdGrant grant, boolean reconnects) throws IOException {
+    throw new StorageException.Denied("this server has no grants");
   }
 }

@@ -14,6 +14,7 @@ public final class TestExports implements NbdExportProvider {
   private final Map<String, BlockDevice> devices = new ConcurrentSkipListMap<>();
   private final AtomicInteger open = new AtomicInteger();
   private final AtomicInteger opened = new AtomicInteger();
+  private volatile List<NbdGrant> grants = List.of();
 
   public static TestExports of(String name, BlockDevice device) {
     return new TestExports().with(name, device);
@@ -29,6 +30,21 @@ public final class TestExports implements NbdExportProvider {
     for (long at = offset; at < offset + lengthBytes && visitor.visit(1, (int) at % 2); ) {
       at++;
     }
+  }
+
+  /// Replaces all grants.
+  public void setGrants(NbdGrant... all) {
+    grants = List.of(all);
+  }
+
+  @Override
+  public List<NbdGrant> grants() {
+    return grants;
+  }
+
+  @Override
+  public NbdExport openGranted(NbdGrant grant, boolean reconnects) throws IOException {
+    return open(grant.export());
   }
 
   public int openCount() {

@@ -535,9 +535,7 @@ class ConfigurationReaderTest {
                 """))
         .containsExactly(
             "conf.d/1.yaml:1:15: server.tls: the key 'key' is missing: the private key in"
-                + " PEM format",
-            "3:29: server.pool.nbd: 192.0.2.1:10809 is reachable from other machines, and"
-                + " NBD has no authentication; use 127.0.0.1");
+                + " PEM format");
     assertThat(SampleConfig.errors("server: {listen: '0.0.0.0:9000'}"))
         .containsExactly(
             "1:10: server.listen: 0.0.0.0:9000 is reachable from other machines, and"

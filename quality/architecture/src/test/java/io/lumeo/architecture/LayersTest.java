@@ -206,6 +206,7 @@ class LayersTest {
                       "cluster.backup",
                       "cluster.driver",
                       "cluster.files",
+                      "cluster.network",
                       "cluster.protocol",
                       "commands",
                       "filesystem",

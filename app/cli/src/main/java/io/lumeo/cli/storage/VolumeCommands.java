@@ -5,15 +5,19 @@ import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.CliChangeOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.DestructiveChangeOptions;
+import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.cli.TagOptions;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.DomainSettings;
 import io.lumeo.service.SizeChange;
 import io.lumeo.service.inventory.VolumeExportService;
+import io.lumeo.service.vm.ClientGrantService;
+import io.lumeo.service.vm.ClientGrantSpec;
 import io.lumeo.service.vm.DiskImageService;
 import io.lumeo.service.vm.GuestDiskService;
 import io.lumeo.service.vm.ImageFormat;
+import io.lumeo.service.vm.RemoteVolumeExport;
 import io.lumeo.service.vm.VolumeAccessService;
 import io.lumeo.service.volume.ResizeSpec;
 import io.lumeo.service.volume.TagEdit;
@@ -22,8 +26,10 @@ import io.lumeo.service.volume.VolumeService;
 import io.lumeo.service.volume.VolumeSpec;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeGrant;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -201,10 +207,27 @@ final class VolumeCommands {
       @Parameters(arity = "0..1", paramLabel = "FILE", description = "The image file to create.")
           @Nullable Path file,
       @Option(names = "--format", paramLabel = "FORMAT", description = FORMAT)
-          @Nullable ImageFormat format)
+          @Nullable ImageFormat format,
+      @Option(
+              names = "--client",
+              paramLabel = "NAME",
+              description = "Print the settings for this client on another machine.")
+          @Nullable String client,
+      @Option(
+              names = "--credentials",
+              paramLabel = "DIR",
+              description = "The client's credentials directory (default: /etc/pki/libvirt-nbd).")
+          @Nullable Path credentials)
       throws StorageSystemException, IOException {
     var printer = session.printer(options);
-    if (file != null) {
+    if (client != null && file == null && format == null) {
+      var export =
+          new ClientGrantService(session.context(options)).export(address, client, credentials);
+      printer.document(export, () -> export.lines().forEach(printer::line));
+    } else if (client != null || credentials != null) {
+      throw new StorageException.InvalidArgument(
+          "--credentials needs --client, which cannot be combined with an image file");
+    } else if (file != null) {
       var image = new DiskImageService(session.context(options)).exportImage(address, file, format);
       var sizes =
           "%s, with %s of data"
@@ -242,33 +265,93 @@ final class VolumeCommands {
   @Command(
       name = "grant",
       description = {
-        "Let another user or group read and write one volume over NBD.",
-        "For QEMU under libvirt, which runs as its own user. Applies to the Unix socket of a pool's"
-            + " server and of every gateway."
+        "Let another machine, user or group use one volume over NBD.",
+        "A client on another machine connects over TLS, with a credentials directory that QEMU, libvirt and libnbd accept. A user or group, such as QEMU's under libvirt, connects to the Unix socket of a pool's server or of any gateway."
       })
   int grant(
       @Mixin CliChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = StorageCommandRegistry.VOLUME)
           StorageAddress address,
-      @ArgGroup(multiplicity = "1") GranteeOption grantee)
+      @ArgGroup(multiplicity = "1") GranteeOption grantee,
+      @Option(
+              names = "--credentials",
+              paramLabel = "DIR",
+              description = "The client's credentials directory; created if it does not exist.")
+          @Nullable Path credentials,
+      @Option(names = "--read-only", description = "Do not let the client write.") boolean readOnly,
+      @Option(
+              names = "--renew",
+              description = "Renew the certificate in DIR, for all of the client's volumes.")
+          boolean renew,
+      @Option(
+              names = "--valid-for",
+              paramLabel = "TIME",
+              description = "Lifetime of a new or renewed certificate (default: 365d).")
+          @Nullable Duration validFor)
       throws StorageSystemException, IOException {
-    var access = new VolumeAccessService(session.context(options));
-    return session.print(options, access.grant(address, grantee.value()));
+    var context = session.context(options);
+    if (grantee.client.isEmpty()) {
+      if (credentials != null || readOnly || renew || validFor != null) {
+        throw new StorageException.InvalidArgument(
+            "--credentials, --read-only, --renew and --valid-for apply only to --client");
+      }
+      return session.print(
+          options, new VolumeAccessService(context).grant(address, grantee.value()));
+    }
+
+    var spec = new ClientGrantSpec(grantee.client, readOnly, renew, validFor, null);
+    var result = new ClientGrantService(context).grant(address, spec, credentials);
+    if (context.dryRun()) {
+      return session.print(options, result.change());
+    }
+    var printer = session.printer(options);
+    var export = result.export();
+    var written = List.copyOf(result.files().keySet());
+    printer.document(
+        new GrantOutput(result.grant(), written, export),
+        () -> {
+          printer.line(String.valueOf(result.change().summary()));
+          if (!written.isEmpty()) {
+            printer.line(
+                "wrote %s to %s; copy them to the client"
+                    .formatted(String.join(", ", written), credentials));
+          }
+          if (export != null && !renew) {
+            printer.line("");
+            export.lines().forEach(printer::line);
+          }
+        });
+    return ExitCode.OK.code();
   }
 
-  @Command(name = "revoke", description = "Remove a grant. Open connections stay open.")
+  /// The result of a grant to a client, without its private key.
+  public record GrantOutput(
+      VolumeGrant grant, List<String> writtenFiles, @Nullable RemoteVolumeExport export) {}
+
+  @Command(name = "revoke", description = "Remove a grant and end its open connections.")
   int revoke(
       @Mixin CliChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = StorageCommandRegistry.VOLUME)
           StorageAddress address,
-      @ArgGroup(multiplicity = "1") GranteeOption grantee)
+      @ArgGroup(multiplicity = "1") GranteeOption grantee,
+      @Option(
+              names = "--all-volumes",
+              description = "Also remove its grants of all other volumes in the pool or cluster.")
+          boolean allVolumes)
       throws StorageSystemException, IOException {
     var access = new VolumeAccessService(session.context(options));
-    return session.print(options, access.revoke(address, grantee.value()));
+    return session.print(options, access.revoke(address, grantee.value(), allVolumes));
   }
 
-  /// Either a user or a group.
+  /// A client, a user or a group.
   static final class GranteeOption {
+    @Option(
+        names = "--client",
+        required = true,
+        paramLabel = "NAME",
+        description = "A name of your choice for a client on another machine.")
+    String client = "";
+
     @Option(names = "--user", required = true, paramLabel = "NAME", description = "A local user.")
     String user = "";
 
@@ -280,7 +363,12 @@ final class VolumeCommands {
     String group = "";
 
     VolumeAccessService.Grantee value() {
-      return new VolumeAccessService.Grantee(user.isEmpty(), user.isEmpty() ? group : user);
+      if (!client.isEmpty()) {
+        return new VolumeAccessService.Grantee(VolumeGrant.GranteeKind.CLIENT, client);
+      }
+      return user.isEmpty()
+          ? new VolumeAccessService.Grantee(VolumeGrant.GranteeKind.GROUP, group)
+          : new VolumeAccessService.Grantee(VolumeGrant.GranteeKind.USER, user);
     }
   }
 

@@ -22,6 +22,7 @@ public final class RestEndpointRegistry {
         join(
             new StorageSystemEndpoints(systems),
             new StorageChangeEndpoints(systems),
+            new GrantEndpoints(systems),
             new ClusterEndpoints(systems),
             new ObjectStorageEndpoints(systems));
     return pool.isEmpty()

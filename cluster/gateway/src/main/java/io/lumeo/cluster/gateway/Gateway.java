@@ -10,6 +10,7 @@ import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.GatewayRequest;
+import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.MasterClient;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.MasterRequest.GatewayStatus;
@@ -17,6 +18,7 @@ import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.RpcHandler;
 import io.lumeo.cluster.protocol.RpcTransport;
 import io.lumeo.cluster.protocol.VolumeLease;
+import io.lumeo.cluster.protocol.status.NbdTlsListener;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -95,6 +97,29 @@ public final class Gateway implements RpcHandler {
     context.loop().execute(this::onHeartbeat);
   }
 
+  /// Reports this NBD port to the masters from the next heartbeat on.
+  public void advertise(NbdTlsListener listener) {
+    context
+        .loop()
+        .execute(() ->
+            status =
+                new GatewayStatus(
+                    settings.node(),
+                    settings.address(),
+                    settings.host(),
+                    status().incarnation(),
+                    settings.uri(),
+                    listener));
+  }
+
+  /// Asks the leader for a certificate. Must not be called on the loop.
+  ///
+  /// @throws IOException if there is no leader, or it is too old
+  public String requestCertificate(JoinRequest.IssueNbdServerCertificate request)
+      throws IOException {
+    return GatewayFutures.await(context.onLoop(() -> context.callMaster(request))).certificate();
+  }
+
   /// The master client, which follows membership changes. Confined to the event loop.
   public MasterClient masters() {
     return context.masters();
@@ -136,6 +161,11 @@ public final class Gateway implements RpcHandler {
   /// Lists the volumes from the leader, because a stale name could select the wrong snapshot.
   CompletableFuture<List<VolumeInfo>> listCurrent() {
     return context.onLoop(() -> list(false, null, new ArrayList<>()));
+  }
+
+  /// Reads those of the volumes that exist from the leader.
+  CompletableFuture<ClusterAdminRequest.VolumePage> getCurrent(List<String> uuids) {
+    return context.onLoop(() -> context.callMaster(new ClusterAdminRequest.GetVolumes(uuids)));
   }
 
   /// Flushes all volumes, releases their leases and stops the heartbeats. Does not complete while a

@@ -7,7 +7,9 @@ import io.lumeo.nbd.NbdContentId;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.NbdExportProvider;
+import io.lumeo.nbd.NbdGrant;
 import io.lumeo.storage.naming.NbdExportNameResolver;
+import io.lumeo.storage.naming.VolumeGrant;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
@@ -19,8 +21,8 @@ import java.util.Optional;
 ///
 /// All connections to a volume share one attachment, so a flush on any covers them all. A client of
 /// a volume that another gateway serves waits for the takeover, and is refused with that gateway's
-/// name if there is none. Only a reconnecting client, or one with a grant, may be the destination
-/// of a live migration; see [MigratableVolume].
+/// name if there is none. Only a reconnecting client may be the destination of a live migration;
+/// see [MigratableVolume].
 ///
 /// The name `UUID#ID` opens a volume only while it has the tag [VolumeTags#attachment] with that
 /// ID. Thread-safe.
@@ -79,22 +81,42 @@ public final class GatewayNbdExports implements NbdExportProvider {
     if (FileSegment.isHidden(name)) {
       throw new StorageException.NotFound("volume '" + name + "' does not exist");
     }
-    return new VolumeExport(resolve(name, mayStandBy).honoringAsyncWal());
+    return new VolumeExport(resolve(name, mayStandBy).honoringAsyncWal(), false);
   }
 
-  /// Checks the grant before attaching, which takes the lease, and attaches by uuid, because the
-  /// name may pass to another volume in between.
   @Override
-  public Optional<NbdExport> openGranted(String name, String user, String group)
-      throws IOException {
-    for (var volume : GatewayFutures.await(gateway.listCurrent())) {
-      if (!volume.snapshot()
-          && volume.name().equals(name)
-          && VolumeTags.isGranted(volume.tags(), user, group)) {
-        return Optional.of(open(volume.uuid(), true));
-      }
-    }
-    return Optional.empty();
+  public List<NbdGrant> grants() throws IOException {
+    return grantsOf(GatewayFutures.await(gateway.listCurrent()));
+  }
+
+  @Override
+  public List<NbdGrant> grantsOfOpenExports(List<NbdGrant> held) throws IOException {
+    var uuids = held.stream().map(NbdGrant::uuid).distinct().toList();
+    return grantsOf(GatewayFutures.await(gateway.getCurrent(uuids)).volumes());
+  }
+
+  /// Attaches by uuid, because the name may have passed to another volume. A reader does not need
+  /// the lease.
+  @Override
+  public NbdExport openGranted(NbdGrant grant, boolean reconnects) throws IOException {
+    return new VolumeExport(
+        attach(grant.uuid(), reconnects || grant.readOnly()).honoringAsyncWal(), grant.readOnly());
+  }
+
+  private static List<NbdGrant> grantsOf(List<VolumeInfo> volumes) {
+    return volumes.stream()
+        .filter(volume -> !volume.snapshot() && !volume.trashed())
+        .flatMap(volume ->
+            VolumeGrant.in(volume.tags()).stream()
+                .map(it ->
+                    new NbdGrant(
+                        volume.uuid(),
+                        volume.name(),
+                        it.principal(),
+                        it.grantee(),
+                        it.readOnly(),
+                        it.expires())))
+        .toList();
   }
 
   /// Only the name of a snapshot is looked up in the list of all volumes. Clients of a volume that
@@ -123,7 +145,13 @@ public final class GatewayNbdExports implements NbdExportProvider {
     return snapshot ? "snapshot" : "volume";
   }
 
-  private record VolumeExport(ReplicatedVolume device) implements NbdExport {
+  private record VolumeExport(ReplicatedVolume device, boolean hasReadOnlyGrant)
+      implements NbdExport {
+    @Override
+    public boolean readOnly() {
+      return hasReadOnlyGrant || device.isReadOnly();
+    }
+
     @Override
     public String name() {
       return device.name();

@@ -9,6 +9,7 @@ import io.lumeo.problem.Problem;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.KeyPair;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.cert.X509Certificate;
@@ -147,6 +148,12 @@ public final class CertificateAuthority {
     return now.isBefore(from) || now.plus(CA_WARN_BEFORE).isAfter(to)
         ? Optional.of(ClusterProblemFactory.caCertificateExpiring(from, to))
         : Optional.empty();
+  }
+
+  /// The CA for NBD. It shares this CA's key, so every master has it, but has another name, so no
+  /// certificate of one is valid under the other.
+  NbdCertificateAuthority forNbd() throws IOException {
+    return NbdCertificateAuthority.of(clusterUuid(), new KeyPair(certificate.getPublicKey(), key));
   }
 
   X509Certificate certificate() {

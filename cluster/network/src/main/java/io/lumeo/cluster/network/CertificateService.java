@@ -12,9 +12,11 @@ import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.EnrolledPeer;
 import io.lumeo.common.Sha256;
 import io.lumeo.common.json.JsonRecordMapper;
+import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.PublicKey;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 
 /// A master's handler that issues certificates for join tokens and renewals. It delegates other
@@ -65,6 +67,10 @@ public final class CertificateService implements RpcHandler {
         case JoinRequest.Join join -> join(join);
         case JoinRequest.RenewCertificate renewal -> renew(from, renewal);
         case JoinRequest.RenewExpiredCertificate renewal -> renewExpired(from, renewal);
+        case JoinRequest.IssueNbdServerCertificate server ->
+            issueForNbd(now -> ca.forNbd().issue(server, now));
+        case JoinRequest.IssueNbdClientCertificate client ->
+            issueForNbd(now -> ca.forNbd().issue(client, now));
       };
     } catch (GeneralSecurityException _) {
       return ClusterException.failure(
@@ -129,6 +135,18 @@ public final class CertificateService implements RpcHandler {
                     from.id())
                 .thenCompose(_ -> issue(proof.subject().holder(), proof.newKey())))
         .exceptionallyCompose(thrown -> failAfterDelay(ClusterException.of(thrown)));
+  }
+
+  private interface NbdSigner {
+    String sign(Instant now) throws IOException;
+  }
+
+  private CompletableFuture<JoinRequest.CertificateReply> issueForNbd(NbdSigner signer) {
+    var now = loop.now();
+    return authorizer
+        .authorizeRenewal()
+        .thenCompose(
+            _ -> loop.runBlocking(() -> new JoinRequest.CertificateReply(signer.sign(now), null)));
   }
 
   private <T> CompletableFuture<T> failAfterDelay(ClusterException failure) {

@@ -1,6 +1,7 @@
 package io.lumeo.cluster.network;
 
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.KeyPair;
@@ -14,7 +15,9 @@ import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.X509EncodedKeySpec;
+import java.util.ArrayList;
 import java.util.Base64;
+import java.util.List;
 import java.util.Locale;
 
 /// Keys and certificates as text (RFC 7468). All keys are on the curve P-256.
@@ -53,6 +56,11 @@ final class PemCodec {
     return encode(PRIVATE_KEY, key.getEncoded());
   }
 
+  /// The private key in a form that other TLS libraries read.
+  static String of(KeyPair keys) throws IOException {
+    return encode(PRIVATE_KEY, CertificateSigner.encode(keys));
+  }
+
   static String of(PublicKey key) {
     return encode(PUBLIC_KEY, key.getEncoded());
   }
@@ -60,6 +68,18 @@ final class PemCodec {
   static X509Certificate certificate(String text) throws GeneralSecurityException {
     var bytes = new ByteArrayInputStream(decode(CERTIFICATE, text));
     return (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(bytes);
+  }
+
+  /// All certificates in `text`; at least one.
+  static List<X509Certificate> certificates(String text) throws GeneralSecurityException {
+    var all = new ArrayList<>(List.of(certificate(text)));
+    var begin = "-----BEGIN " + CERTIFICATE;
+    for (int at = text.indexOf(begin, text.indexOf(begin) + 1);
+        at >= 0;
+        at = text.indexOf(begin, at + 1)) {
+      all.add(certificate(text.substring(at)));
+    }
+    return all;
   }
 
   static PrivateKey privateKey(String text) throws GeneralSecurityException {

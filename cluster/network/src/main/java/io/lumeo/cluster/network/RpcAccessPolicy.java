@@ -51,13 +51,18 @@ final class RpcAccessPolicy {
           from.equals(new PeerIdentity(DATANODE, beat.status().node()));
       case MasterRequest.RenewLeases renew -> isGateway(from, renew.status());
       case MasterRequest.AcquireLease acquire -> isGateway(from, acquire.gateway());
-      case MasterRequest<?> _, ClusterAdminRequest.ListVolumes _ -> gateway;
+      case MasterRequest<?> _,
+          ClusterAdminRequest.ListVolumes _,
+          ClusterAdminRequest.GetVolumes _ ->
+          gateway;
       case ClusterAdminRequest<?> _ -> role == ADMIN || role == MASTER;
       case ClusterFileRequest<?> file ->
           role == ADMIN
               || role == MASTER
               || (role == GATEWAY && isForGateways(file))
               || (role == DATANODE && isForDatanode(from.id(), file));
+      case JoinRequest.IssueNbdServerCertificate _ -> role == GATEWAY;
+      case JoinRequest.IssueNbdClientCertificate _ -> role == ADMIN;
       case JoinRequest.Join _ -> true;
       // The id of an anonymous peer is its address, which the administrator is shown.
       case JoinRequest.RenewExpiredCertificate _ -> role == ANONYMOUS;

@@ -7,9 +7,14 @@ import io.lumeo.cluster.files.ClusterFileStore;
 import io.lumeo.cluster.gateway.Gateway;
 import io.lumeo.cluster.gateway.GatewayNbdExports;
 import io.lumeo.cluster.network.CertificateRenewer;
+import io.lumeo.cluster.network.NbdServerCredentials;
+import io.lumeo.cluster.network.NbdServerDirectory;
+import io.lumeo.cluster.network.NbdServerNames;
 import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.network.TlsRpcTransport;
+import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.status.NbdTlsListener;
 import io.lumeo.nbd.server.NbdServer;
 import io.lumeo.s3.S3Server;
 import java.io.IOException;
@@ -17,10 +22,15 @@ import java.net.URLEncoder;
 import java.net.UnixDomainSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 
 /// Assembles and starts a gateway, and reports its health and metrics.
 final class GatewayBootstrap implements NodeHealthReporter {
+  private static final System.Logger LOG = System.getLogger(GatewayBootstrap.class.getName());
+
   /// The path of a Unix socket has to fit `sockaddr_un`, with its final zero.
   private static final int MAX_SOCKET_PATH_BYTES = 107;
 
@@ -63,7 +73,7 @@ final class GatewayBootstrap implements NodeHealthReporter {
       node.register(
           S3Server.start(s3.address(), s3.domain(), s3.certificates(), files, node.requests()));
     }
-    var nbd = serve(gateway, role);
+    var nbd = serve(loop, gateway, configuration, role);
     node.<AutoCloseable>register(nbd::closeForRestart);
     node.listen(
         loop,
@@ -89,14 +99,47 @@ final class GatewayBootstrap implements NodeHealthReporter {
     }
   }
 
-  private static NbdServer serve(Gateway gateway, NodeConfiguration.GatewayConfig role)
+  private static NbdServer serve(
+      EventLoop loop,
+      Gateway gateway,
+      NodeConfiguration configuration,
+      NodeConfiguration.GatewayConfig role)
       throws IOException {
     checkSocketPath(role.nbdSocket());
     var server =
         NbdServer.builder(new GatewayNbdExports(gateway))
             .listenShared(UnixDomainSocketAddress.of(role.nbdSocket()));
     var tcp = role.nbdAddress();
-    return (tcp == null ? server : server.listen(tcp)).start();
+    if (tcp == null) {
+      return server.start();
+    }
+
+    var names = new ArrayList<>(NbdServerNames.including(tcp, role.nbdNames()));
+    names.add(configuration.address().replaceAll("[\\[\\]]", ""));
+    var directory = NbdServerDirectory.in(configuration.dataDirectory());
+    var tls =
+        new NbdServerCredentials(
+            directory, names, gateway::requestCertificate, InstantSource.system());
+    if (directory.usesExternalCa()) {
+      tls.refresh();
+    }
+    loop.execute(() -> advertise(loop, gateway, NbdServerNames.advertised(tcp, names), directory));
+    return server.listen(tcp).tls(tls).start();
+  }
+
+  /// Repeats, because an administrator may replace the certificate.
+  private static void advertise(
+      EventLoop loop, Gateway gateway, String address, NbdServerDirectory directory) {
+    loop.onComplete(
+        loop.runBlocking(
+            () -> new NbdTlsListener(address, directory.externalCertificateExpiry().orElse(null))),
+        gateway::advertise,
+        failure ->
+            LOG.log(
+                System.Logger.Level.WARNING,
+                "cannot read the NBD certificate: {0}",
+                failure.getMessage()));
+    loop.schedule(Duration.ofSeconds(10), () -> advertise(loop, gateway, address, directory));
   }
 
   @Override

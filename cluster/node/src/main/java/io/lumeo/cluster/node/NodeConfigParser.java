@@ -194,7 +194,8 @@ final class NodeConfigParser {
     return new StorageException.InvalidArgument("%s: '%s' %s".formatted(file, key, reason));
   }
 
-  private List<String> texts(String key) {
+  /// Reads a list or a comma-separated string.
+  List<String> texts(String key) {
     List<?> items =
         switch (get(key)) {
           case null -> List.of();

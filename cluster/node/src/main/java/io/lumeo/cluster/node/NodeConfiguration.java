@@ -2,6 +2,7 @@ package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.datanode.Datanode;
+import io.lumeo.cluster.network.NbdServerNames;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicatedLog;
@@ -74,10 +75,14 @@ public record NodeConfiguration(
 
   /// The settings of a gateway.
   ///
-  /// @param nbdAddress on loopback; null for the socket alone
+  /// @param nbdAddress null for the socket alone
+  /// @param nbdNames the names that NBD clients dial, besides those of the machine
   /// @param s3 null if it serves none
   public record GatewayConfig(
-      Path nbdSocket, @Nullable InetSocketAddress nbdAddress, @Nullable S3ListenerConfig s3)
+      Path nbdSocket,
+      @Nullable InetSocketAddress nbdAddress,
+      List<String> nbdNames,
+      @Nullable S3ListenerConfig s3)
       implements RoleConfig {}
 
   /// A disk of a datanode.
@@ -241,12 +246,8 @@ public record NodeConfiguration(
   private static GatewayConfig gateway(NodeConfigParser keys, Path data) throws StorageException {
     var socket = keys.path("nbd_socket").orElse(data.resolve("nbd.sock"));
     var tcp = keys.socketAddress("nbd_address").orElse(null);
-    if (tcp != null && !tcp.getAddress().isLoopbackAddress()) {
-      throw keys.invalid(
-          "nbd_address",
-          "must be a loopback address because NBD is unauthenticated; listen on 127.0.0.1"
-              + " and run a gateway on each machine that uses volumes");
-    }
-    return new GatewayConfig(socket, tcp, S3ListenerConfig.read(keys).orElse(null));
+    var names = keys.texts("nbd_names");
+    NbdServerNames.validate(names);
+    return new GatewayConfig(socket, tcp, names, S3ListenerConfig.read(keys).orElse(null));
   }
 }

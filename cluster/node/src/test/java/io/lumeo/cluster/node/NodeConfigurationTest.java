@@ -97,7 +97,7 @@ class NodeConfigurationTest {
           DATANODE | disks: [{name: a, capacity: much}] | 'capacity' must be a size of at least 64
           DATANODE | disks: [{name: ../a}]              | 'name' must be up to 63 letters
           MASTER   | peers: [m1]                        | 'peers' must be written as host:port, not 'm1'
-          GATEWAY  | nbd_address: 0.0.0.0:10809         | NBD is unauthenticated
+          GATEWAY  | nbd_address: nowhere               | nbd_address
           GATEWAY  | node_id: twice                     | invalid YAML
           """)
   void errorsNameTheKey(PeerIdentity.Role role, String line, String message) {

@@ -1,5 +1,7 @@
 package io.lumeo.cluster.protocol;
 
+import java.time.Duration;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// A node's request to a master for a certificate. Keys are PEM-encoded.
@@ -19,6 +21,15 @@ public sealed interface JoinRequest extends ClusterRequest<JoinRequest.Certifica
   /// @param certificate the expired certificate
   /// @param signature the Base64 signature of `publicKey` by the key of the expired certificate
   record RenewExpiredCertificate(String certificate, String publicKey, String signature)
+      implements JoinRequest {}
+
+  /// Requests the certificate of a gateway's NBD server. In the reply, the CA's follows it.
+  ///
+  /// @param names the host names and IP addresses that clients dial
+  record IssueNbdServerCertificate(String publicKey, List<String> names) implements JoinRequest {}
+
+  /// Requests the certificate of an NBD client. In the reply, the CA's follows it.
+  record IssueNbdClientCertificate(String publicKey, String client, Duration validFor)
       implements JoinRequest {}
 
   /// A newly issued certificate.

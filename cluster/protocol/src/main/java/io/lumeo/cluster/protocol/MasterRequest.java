@@ -2,6 +2,7 @@ package io.lumeo.cluster.protocol;
 
 import io.lumeo.cluster.protocol.status.DatanodeStats;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
+import io.lumeo.cluster.protocol.status.NbdTlsListener;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -40,7 +41,18 @@ public sealed interface MasterRequest<R extends Record> extends ClusterRequest<R
   /// @param uri the URI for clients, with `{name}` in place of the volume name. Empty for a gateway
   ///   embedded in a CLI command, which is not listed in the status and does not listen on
   ///   `address`
-  record GatewayStatus(String node, String address, String host, long incarnation, String uri) {}
+  record GatewayStatus(
+      String node,
+      String address,
+      String host,
+      long incarnation,
+      String uri,
+      @Nullable NbdTlsListener tls) {
+    /// A gateway without a TCP port for NBD.
+    public GatewayStatus(String node, String address, String host, long incarnation, String uri) {
+      this(node, address, host, incarnation, uri, null);
+    }
+  }
 
   /// The reply to a renewal.
   ///

@@ -12,14 +12,17 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.ClusterTopology;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
+import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.files.FileListingPage;
 import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
+import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.ClusterTime;
 import io.lumeo.cluster.protocol.status.MasterRestoreReport;
+import io.lumeo.cluster.protocol.status.NbdTlsListener;
 import io.lumeo.cluster.protocol.status.PendingRenewal;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.JsonRecordMapper;
@@ -34,6 +37,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Gatherers;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Administrative operations on a cluster, available as an [extension][StorageSystem#extension] of
@@ -85,6 +89,32 @@ public final class ClusterAdmin {
                         .toList()))
             .toList();
     return ClusterView.of(JsonRecordMapper.with(status, "problems", problems));
+  }
+
+  /// The TCP ports on which the running gateways serve NBD.
+  ///
+  /// @throws StorageSystemException.Unreachable if no master responds
+  public List<NbdTlsListener> nbdListeners() throws StorageSystemException {
+    return masters.status().gateways().stream()
+        .filter(ClusterStatus.GatewayInfo::up)
+        .flatMap(gateway -> Stream.ofNullable(gateway.tls()))
+        .toList();
+  }
+
+  /// The UUID in the names of the cluster's certificate authorities.
+  ///
+  /// @throws StorageSystemException if the credentials cannot be read
+  public String authorityUuid() throws StorageSystemException {
+    return masters.withClient("read the credentials", client -> client.credentials().clusterUuid());
+  }
+
+  /// Returns a new certificate for an NBD client and the CA's, in PEM format.
+  ///
+  /// @throws StorageSystemException if the leader is unreachable or rejects the request
+  public String issue(JoinRequest.IssueNbdClientCertificate request) throws StorageSystemException {
+    return masters
+        .withClient("issue a client certificate", client -> client.call(request))
+        .certificate();
   }
 
   /// One node.

@@ -4,8 +4,10 @@ import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
+import io.lumeo.cluster.protocol.status.NbdTlsListener;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.problem.Problem;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.ReclaimableSnapshotSpace;
@@ -22,6 +24,7 @@ import io.lumeo.storage.content.VolumeFileSystemInspector;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
 import io.lumeo.storage.health.HealthCheckResult;
+import io.lumeo.storage.health.NbdCertificateCheck;
 import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -32,6 +35,7 @@ import io.lumeo.storage.plan.PoolLockManager;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Collection;
 import java.util.HashMap;
@@ -42,6 +46,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The [StorageSystem] implementation for a cluster. Thread-safe.
@@ -142,7 +147,21 @@ final class ClusterStorageSystem implements StorageSystem {
         .result(
             advisors.apply(scan.inventory()).withSnapshotSpace(spaces),
             UnreachableNodeProber.probe(scan.status()),
-            MinReplicasCheck.problems(scan.volumes().values(), directoryRules(scan.status())));
+            Stream.concat(
+                    MinReplicasCheck.problems(
+                        scan.volumes().values(), directoryRules(scan.status()))
+                        .stream(),
+                    scan.status().gateways().stream()
+                        .flatMap(gateway ->
+                            certificateProblem(gateway, scan.inventory().takenAt()).stream()))
+                .toList());
+  }
+
+  private static Optional<Problem> certificateProblem(
+      ClusterStatus.GatewayInfo gateway, Instant now) {
+    return Optional.ofNullable(gateway.tls())
+        .map(NbdTlsListener::externalExpiry)
+        .flatMap(expires -> NbdCertificateCheck.ofServer(gateway.node(), expires, now));
   }
 
   /// Only a serving leader lists the rules.

@@ -1,25 +1,32 @@
 package io.lumeo.nbd.server;
 
-import io.lumeo.block.StorageException;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.NbdExportPrefix;
 import io.lumeo.nbd.NbdExportProvider;
+import io.lumeo.nbd.NbdGrant;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import jdk.net.UnixDomainPrincipal;
 import org.jspecify.annotations.Nullable;
 
-/// The exports as one connection sees them: restricted to its user's grants, and with the names of
-/// [NbdExportPrefix].
+/// The exports as one connection sees them: restricted to its client's grants, and with the names
+/// of [NbdExportPrefix].
 final class NbdClientExports implements NbdExportProvider {
   private static final Pattern PINNED =
       Pattern.compile(NbdExportPrefix.GENERATION + "(\\d{1,18})/(.*)");
 
   private final NbdServer server;
-  private final @Nullable UnixDomainPrincipal otherUser;
+
+  /// Null for a client that may use all exports.
+  private volatile @Nullable RestrictedClient restricted;
+
+  /// The grant of the last export opened.
+  private volatile @Nullable NbdGrant grant;
 
   /// The size of the last export opened, if its client reconnects.
   private volatile long reconnectingSizeBytes = Long.MAX_VALUE;
@@ -29,12 +36,21 @@ final class NbdClientExports implements NbdExportProvider {
   /// @param otherUser null for a client that may use all exports
   NbdClientExports(NbdServer server, @Nullable UnixDomainPrincipal otherUser) {
     this.server = server;
-    this.otherUser = otherUser;
+    this.restricted = otherUser == null ? null : RestrictedClient.of(otherUser);
   }
 
   @Override
   public List<NbdExportInfo> list() throws IOException {
-    return otherUser == null ? server.exports().list() : List.of();
+    var client = restricted;
+    return client == null
+        ? server.exports().list()
+        : client
+            .valid(server.exports().grants())
+            .map(NbdGrant::export)
+            .distinct()
+            .sorted()
+            .map(name -> new NbdExportInfo(name, ""))
+            .toList();
   }
 
   @Override
@@ -44,7 +60,19 @@ final class NbdClientExports implements NbdExportProvider {
   }
 
   /// Identifies the client by its trusted TLS certificate.
-  void authenticate(X509Certificate certificate) {}
+  void authenticate(X509Certificate certificate) {
+    restricted = RestrictedClient.of(certificate);
+  }
+
+  /// The grant by which a restricted client has its export open.
+  Optional<NbdGrant> grant() {
+    return Optional.ofNullable(grant);
+  }
+
+  /// Whether one of the `current` grants gives this client the access of `held`.
+  boolean isStillGranted(NbdGrant held, List<NbdGrant> current) {
+    return Objects.requireNonNull(restricted).valid(current).anyMatch(it -> it.covers(held));
+  }
 
   /// Whether the last export was opened with [NbdExportPrefix#TRIM_ZEROES].
   boolean trimZeroes() {
@@ -54,7 +82,7 @@ final class NbdClientExports implements NbdExportProvider {
   private NbdExport openPrefixed(String name) throws IOException {
     if (name.startsWith(NbdExportPrefix.IDENTIFY)) {
       return InaccessibleExport.replacing(
-          openPermitted(name.substring(NbdExportPrefix.IDENTIFY.length())));
+          openPermitted(name.substring(NbdExportPrefix.IDENTIFY.length()), false));
     }
     var pinned = PINNED.matcher(name);
     if (!pinned.matches()) {
@@ -74,18 +102,16 @@ final class NbdClientExports implements NbdExportProvider {
   private NbdExport openCurrent(String name) throws IOException {
     if (name.startsWith(NbdExportPrefix.RECONNECT)) {
       var plain = name.substring(NbdExportPrefix.RECONNECT.length());
-      var export =
-          otherUser == null
-              ? server.exports().openReconnecting(plain)
-              : openPermitted(plain).forReconnectingClient();
+      var export = openPermitted(plain, true);
       reconnectingSizeBytes = export.device().sizeBytes();
       return export;
     }
 
     boolean refreshes = name.startsWith(NbdExportPrefix.REFRESH);
-    var export = openPermitted(name.substring(refreshes ? NbdExportPrefix.REFRESH.length() : 0));
+    var export =
+        openPermitted(name.substring(refreshes ? NbdExportPrefix.REFRESH.length() : 0), false);
     reconnectingSizeBytes = Long.MAX_VALUE;
-    if (refreshes) {
+    if (refreshes && !export.readOnly()) {
       server.disconnectOutdatedClients(export);
     }
     return export;
@@ -96,17 +122,17 @@ final class NbdClientExports implements NbdExportProvider {
     return reconnectingSizeBytes < sizeBytes;
   }
 
-  private NbdExport openPermitted(String name) throws IOException {
-    if (otherUser == null) {
-      return server.exports().open(name);
+  private NbdExport openPermitted(String name, boolean reconnects) throws IOException {
+    var all = server.exports();
+    var client = restricted;
+    if (client == null) {
+      return reconnects ? all.openReconnecting(name) : all.open(name);
     }
-    var user = otherUser.user().getName();
-    return server
-        .exports()
-        .openGranted(name, user, otherUser.group().getName())
-        .orElseThrow(() ->
-            new StorageException.Denied(
-                "user %s has no access to '%s'; grant that volume to the user"
-                    .formatted(user, name)));
+
+    var found = client.require(all.grants(), name);
+    var export = all.openGranted(found, reconnects);
+    grant = found;
+    server.grantEnforcer().start();
+    return export;
   }
 }

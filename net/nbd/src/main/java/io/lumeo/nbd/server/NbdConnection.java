@@ -61,6 +61,10 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
     resources.readers().execute(this::run);
   }
 
+  NbdClientExports exports() {
+    return exports;
+  }
+
   /// The connection limiter of the listener that accepted it.
   NbdConnectionLimiter<NbdConnection> limiter() {
     return limiter;

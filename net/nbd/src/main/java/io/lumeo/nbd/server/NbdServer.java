@@ -57,11 +57,13 @@ public final class NbdServer implements Closeable {
   private final LongAdder evicted = new LongAdder();
   private final LongAdder failedHandshakes = new LongAdder();
   private final LongAdder stalled = new LongAdder();
+  private final GrantEnforcer grantEnforcer;
   private boolean closed; // guarded by connections
 
   private NbdServer(NbdExportProvider exports, NbdServerContext resources) {
     this.exports = exports;
     this.resources = resources;
+    this.grantEnforcer = new GrantEnforcer(exports, connections);
   }
 
   /// Returns a builder for a server of `exports`.
@@ -99,8 +101,8 @@ public final class NbdServer implements Closeable {
     }
 
     /// Like [#listen(UnixDomainSocketAddress)], but other users can connect too, and open what
-    /// [NbdExportProvider#openGranted] gives them. In a user namespace, which hides who they are,
-    /// they cannot connect.
+    /// [NbdExportProvider#grants] gives them. In a user namespace, which hides who they are, they
+    /// cannot connect.
     public Builder listenShared(UnixDomainSocketAddress address) {
       shared.add(address);
       return listen(address);
@@ -196,6 +198,11 @@ public final class NbdServer implements Closeable {
         byName);
   }
 
+  /// Closes the connections that their grants no longer permit now, instead of within a second.
+  public void enforceGrants() {
+    grantEnforcer.enforce();
+  }
+
   /// Drops the counters of a removed export, whose name may be reused.
   public void removeStatistics(String exportName) {
     counters.remove(exportName);
@@ -235,6 +242,7 @@ public final class NbdServer implements Closeable {
     synchronized (connections) {
       closed = true;
     }
+    grantEnforcer.close();
     listeners.forEach(NbdListener::close);
     connections.forEach(connection -> connection.rejectNewRequests(dropRequests));
     var timeout = resources.limits().shutdown();
@@ -246,6 +254,10 @@ public final class NbdServer implements Closeable {
       connections.forEach(NbdConnection::closeChannel);
     }
     resources.close();
+  }
+
+  GrantEnforcer grantEnforcer() {
+    return grantEnforcer;
   }
 
   NbdExportProvider exports() {

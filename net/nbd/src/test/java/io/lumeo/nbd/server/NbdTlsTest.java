@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.MemoryDevice;
+import io.lumeo.common.Sha256;
+import io.lumeo.nbd.NbdGrant;
 import io.lumeo.nbd.NbdLimits;
 import io.lumeo.nbd.RawNbdClient;
 import io.lumeo.nbd.TestExports;
@@ -18,6 +20,8 @@ import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.security.KeyStore;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Random;
 import java.util.concurrent.Executors;
@@ -50,7 +54,8 @@ class NbdTlsTest {
   }
 
   @BeforeEach
-  void start() throws IOException {
+  void start() throws Exception {
+    exports.setGrants(grant(false, Instant.MAX));
     server =
         NbdServer.builder(exports)
             .listen(new InetSocketAddress("127.0.0.1", 0))
@@ -241,5 +246,43 @@ class NbdTlsTest {
     client.write(offset, MemorySegment.ofArray(written));
     client.read(offset, MemorySegment.ofArray(read));
     assertThat(read).isEqualTo(written);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"revoked", "read-only", "expired"})
+  void connectionEndsWithItsGrant(String change) throws Exception {
+    try (var client = NbdClient.connect(required, "uuid", trusted.context());
+        var unrestricted = NbdClient.connect(optional, "disk")) {
+      exports.setGrants(grant(false, Instant.MAX.minusSeconds(1)));
+      server.enforceGrants();
+      client.flush();
+
+      switch (change) {
+        case "revoked" -> exports.setGrants();
+        case "read-only" -> exports.setGrants(grant(true, Instant.MAX));
+        default -> exports.setGrants(grant(false, Instant.EPOCH));
+      }
+      server.enforceGrants();
+
+      assertThatThrownBy(client::flush).isInstanceOf(IOException.class);
+      unrestricted.flush();
+    }
+  }
+
+  @Test
+  void expiredGrantIsRefusedWithTheDate() throws Exception {
+    exports.setGrants(grant(false, Instant.EPOCH));
+
+    assertThatThrownBy(() -> NbdClient.connect(required, "disk", trusted.context()))
+        .hasMessageContaining("client web1 expired at 1970");
+  }
+
+  private static NbdGrant grant(boolean readOnly, Instant expires) throws Exception {
+    var key =
+        KeyStore.getInstance(trusted.file().toFile(), TestCertificate.PASSWORD.toCharArray())
+            .getCertificate("key")
+            .getPublicKey();
+    return new NbdGrant(
+        "uuid", "disk", "key:" + Sha256.hex(key.getEncoded()), "client web1", readOnly, expires);
   }
 }

@@ -59,13 +59,11 @@ public record ServerSettings(
               "nbd",
               NBD,
               "unix",
-              "the NBD listener: none, unix, or a loopback address; an address adds"
-                  + " unauthenticated TCP access alongside the Unix socket")
+              "the NBD listener: none, unix, or a TCP address alongside the Unix socket; loopback is unauthenticated, and any other address requires TLS and a grant")
           .optional(
               "socket",
               ConfigScalarTypes.PATH,
-              "the Unix socket (default: nbd.sock in the pool directory)")
-          .withCheck(ServerSettings::checkNbd);
+              "the Unix socket (default: nbd.sock in the pool directory)");
 
   public static final ConfigSection<ServerSettings> SECTION =
       ConfigSection.of(
@@ -81,7 +79,7 @@ public record ServerSettings(
           .list(
               "names",
               ConfigScalarTypes.HOST_NAME,
-              "host names to accept in addition to the listen address and 'localhost'")
+              "host names to accept in addition to the listen address and 'localhost'; they are also in the NBD certificate")
           .list(
               "proxies",
               ConfigScalarTypes.IP_ADDRESS,
@@ -111,7 +109,7 @@ public record ServerSettings(
   /// NBD on a Unix socket owned by the server's user.
   public record UnixNbd() implements NbdListener {}
 
-  /// NBD on the Unix socket and, unauthenticated, on TCP.
+  /// NBD on the Unix socket and on TCP.
   public record TcpNbd(ListenAddress address) implements NbdListener {}
 
   /// Without TLS, passwords and tokens would cross the network in clear.
@@ -123,16 +121,6 @@ public record ServerSettings(
           ("%s is reachable from other machines, and passwords would be sent unencrypted;"
                   + " configure 'tls', or listen on 127.0.0.1")
               .formatted(listen));
-    }
-  }
-
-  private static void checkNbd(ConfigValues values) {
-    if (values.find("nbd", NbdListener.class).orElse(null) instanceof TcpNbd(var address)
-        && !address.isLoopback()) {
-      values.addError(
-          "nbd",
-          "%s is reachable from other machines, and NBD has no authentication; use 127.0.0.1"
-              .formatted(address));
     }
   }
 }

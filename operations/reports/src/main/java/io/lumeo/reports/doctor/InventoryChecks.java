@@ -13,6 +13,7 @@ import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.health.NbdCertificateCheck;
 import io.lumeo.storage.health.ProblemCollector;
 import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.naming.VolumeTags;
@@ -46,6 +47,7 @@ record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
             .collect(Collectors.groupingBy(volume -> String.valueOf(volume.origin())));
     inventory.pools().forEach(this::checkSnapshotAdmission);
     inventory.pools().forEach(this::checkDamage);
+    NbdCertificateCheck.ofClients(inventory).forEach(problems::add);
     for (var volume : inventory.volumes()) {
       if (volume.kind() != Volume.Kind.CLASSIC_SNAPSHOT) {
         checkHealth(volume);

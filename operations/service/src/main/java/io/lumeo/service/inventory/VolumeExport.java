@@ -39,7 +39,8 @@ public record VolumeExport(String address, boolean readOnly, String qemu, String
     return of(address, volume.readOnly());
   }
 
-  static VolumeExport of(String address, boolean readOnly) {
+  /// The export of a volume with this address.
+  public static VolumeExport of(String address, boolean readOnly) {
     var file = address.replaceFirst("^nbd[^:]*://[^/]*/", "$0" + NbdExportPrefix.RECONNECT);
     var drive =
         "file=%s,%sformat=raw,if=virtio,"

@@ -307,7 +307,7 @@ public final class HostResolver {
                     name, access, new NbdOverlayInspector(inspector), state, time, random))
             .orElseGet(
                 () -> new DirectoryPoolStorageSystem(name, pool, inspector, state, time, random));
-    return new ManagedHost(settings, system, instrumented);
+    return new ManagedHost(settings, new CertificateCheckingSystem(system, pool), instrumented);
   }
 
   /// A host keeps the backups of its groups' metadata itself, so `rules` differ between this one

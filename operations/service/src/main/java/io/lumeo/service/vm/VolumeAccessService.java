@@ -1,6 +1,7 @@
 package io.lumeo.service.vm;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.change.ChangeRunner;
@@ -8,7 +9,7 @@ import io.lumeo.service.change.ChangeSet;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
-import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.naming.VolumeGrant;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.net.URI;
@@ -17,24 +18,51 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.UserPrincipalNotFoundException;
-import java.util.Set;
+import java.util.List;
 import java.util.TreeSet;
 
-/// Grants local users and groups access to single volumes over NBD. A grant is a tag of the volume,
-/// which the server checks against the credentials of each client of its Unix socket.
+/// Lists and revokes the [grants][VolumeGrant] of a volume, and grants it to local users and
+/// groups. [ClientGrantService] grants it to other machines.
 public record VolumeAccessService(ServiceContext context) {
   private static final String SOCKET = "socket=";
 
-  /// A user or a group of the machines that serve the volume.
-  public record Grantee(boolean isGroup, String name) {
+  /// A user, a group or a client.
+  public record Grantee(VolumeGrant.GranteeKind kind, String name) {
     @Override
     public String toString() {
-      return (isGroup ? "group " : "user ") + name;
+      return kind + " " + HumanFormat.sanitize(name);
     }
 
-    private String tag() {
-      return isGroup ? VolumeTags.grantToGroup(name) : VolumeTags.grantToUser(name);
+    boolean holds(VolumeGrant grant) {
+      return grant.kind() == kind && grant.name().equals(name);
     }
+
+    void validate() throws StorageException {
+      if (!name.matches("\\w[\\w.-]{0,62}")) {
+        throw new StorageException.InvalidArgument(
+            "invalid name of %s; use up to 63 letters, digits and _ . -".formatted(this));
+      }
+    }
+  }
+
+  /// The grants of a volume.
+  ///
+  /// @param supported false if Lumeo does not serve the volumes of its system
+  /// @param addresses its `nbds://` URI at each running server
+  public record VolumeGrantList(
+      boolean supported, List<String> addresses, List<VolumeGrant> grants) {}
+
+  /// Lists the grants of a volume.
+  ///
+  /// @throws StorageSystemException if the volume does not exist
+  /// @throws IOException if the configuration or the CA is unreadable
+  public VolumeGrantList list(StorageAddress address) throws StorageSystemException, IOException {
+    var volume = context.read(address.system(), (_, names) -> names.volume(address.path()));
+    var point = RemoteAccessPoint.find(context.open(address.system()).host());
+    return new VolumeGrantList(
+        point.isPresent(),
+        point.map(it -> it.uris(volume.name())).orElse(List.of()),
+        VolumeGrant.in(volume.tags()));
   }
 
   /// Lets a user or group read and write a volume. Warns if this machine would not let them.
@@ -43,10 +71,7 @@ public record VolumeAccessService(ServiceContext context) {
   /// @throws IOException if the name is invalid, or the audit log cannot be written
   public ChangeSetResult grant(StorageAddress address, Grantee grantee)
       throws StorageSystemException, IOException {
-    if (!grantee.name().matches("\\w[\\w.-]*")) {
-      throw new StorageException.InvalidArgument(
-          "invalid name of %s; use letters, digits and _ . -".formatted(grantee));
-    }
+    grantee.validate();
     return ChangeRunner.run(
         context,
         address.system(),
@@ -54,34 +79,61 @@ public record VolumeAccessService(ServiceContext context) {
           var volume = names.volume(address.path());
           checkAddress(volume);
           warnIfUnknown(grantee);
-          var tags = new TreeSet<>(Set.of(grantee.tag()));
-          return ChangeSet.of(new Change.SetTags(volume.uuid(), tags, new TreeSet<>()))
+          return ChangeSet.of(
+                  replace(
+                      volume,
+                      List.of(),
+                      List.of(VolumeGrant.local(grantee.kind(), grantee.name()))))
               .withSummary("%s can read and write volume '%s'".formatted(grantee, volume.name()));
         });
   }
 
-  /// Removes a grant. Connections that are open stay open.
+  /// Removes a grant, which ends the connections that use it.
   ///
+  /// @param allVolumes whether to remove the grantee's other grants in the system too
   /// @throws StorageSystemException if the volume or the grant does not exist
   /// @throws IOException if the audit log cannot be written
-  public ChangeSetResult revoke(StorageAddress address, Grantee grantee)
+  public ChangeSetResult revoke(StorageAddress address, Grantee grantee, boolean allVolumes)
       throws StorageSystemException, IOException {
     return ChangeRunner.run(
         context,
         address.system(),
         names -> {
           var volume = names.volume(address.path());
-          if (!volume.tags().contains(grantee.tag())) {
+          var granted =
+              names.inventory().volumes().stream()
+                  .filter(it -> !held(it, grantee).isEmpty())
+                  .toList();
+          var revoked =
+              granted.stream().filter(it -> allVolumes || it.uuid().equals(volume.uuid())).toList();
+          if (revoked.isEmpty()) {
             throw new StorageSystemException.NotFound(
                 "volume '%s' is not granted to %s; its tags list the grants"
                     .formatted(volume.name(), grantee));
           }
-          var tags = new TreeSet<>(Set.of(grantee.tag()));
-          return ChangeSet.of(new Change.SetTags(volume.uuid(), new TreeSet<>(), tags))
+          int kept = granted.size() - revoked.size();
+          return ChangeSet.of(
+                  revoked.stream().map(it -> replace(it, held(it, grantee), List.of())).toList())
               .withSummary(
-                  "%s can no longer connect to volume '%s'; open connections stay open"
-                      .formatted(grantee, volume.name()));
+                  "%s can no longer use %s, and is disconnected%s"
+                      .formatted(
+                          grantee,
+                          allVolumes ? "any volume" : "volume '%s'".formatted(volume.name()),
+                          kept == 0
+                              ? ""
+                              : "; it keeps " + HumanFormat.count(kept, "other volume")));
         });
+  }
+
+  static Change replace(Volume volume, List<VolumeGrant> old, List<VolumeGrant> wanted) {
+    var added = new TreeSet<>(wanted.stream().map(VolumeGrant::tag).toList());
+    var removed = new TreeSet<>(old.stream().map(VolumeGrant::tag).toList());
+    removed.removeAll(added);
+    return new Change.SetTags(volume.uuid(), added, removed);
+  }
+
+  private static List<VolumeGrant> held(Volume volume, Grantee grantee) {
+    return VolumeGrant.in(volume.tags()).stream().filter(grantee::holds).toList();
   }
 
   /// A pool that is not being served has no address yet.
@@ -125,7 +177,7 @@ public record VolumeAccessService(ServiceContext context) {
     var accounts = FileSystems.getDefault().getUserPrincipalLookupService();
     try {
       var _ =
-          grantee.isGroup()
+          grantee.kind() == VolumeGrant.GranteeKind.GROUP
               ? accounts.lookupPrincipalByGroupName(grantee.name())
               : accounts.lookupPrincipalByName(grantee.name());
     } catch (UserPrincipalNotFoundException _) {

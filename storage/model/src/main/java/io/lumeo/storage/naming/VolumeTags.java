@@ -81,8 +81,6 @@ public final class VolumeTags {
   private static final String ATTACHMENT = "lumeo.attachment=";
   private static final String ATTACHED_TO = "lumeo.attached-to=";
 
-  private static final String GRANT_USER = "lumeo.grant-user=";
-  private static final String GRANT_GROUP = "lumeo.grant-group=";
   private static final Pattern NUMBER = Pattern.compile("[0-9]{1,18}");
 
   private VolumeTags() {}
@@ -232,21 +230,6 @@ public final class VolumeTags {
     return valueOf(INSTALLATION, tags).filter(creator -> !creator.equals(installation));
   }
 
-  /// The tag that lets a local user open the volume over NBD.
-  public static String grantToUser(String user) {
-    return GRANT_USER + user;
-  }
-
-  /// The tag that lets a local group open the volume over NBD.
-  public static String grantToGroup(String group) {
-    return GRANT_GROUP + group;
-  }
-
-  /// Whether the volume is granted to this user or this group.
-  public static boolean isGranted(Collection<String> tags, String user, String group) {
-    return tags.contains(grantToUser(user)) || tags.contains(grantToGroup(group));
-  }
-
   /// The tag of a hold, which prevents policies from deleting the volume.
   public static String hold(String holder) {
     return HOLD + holder;
@@ -322,9 +305,10 @@ public final class VolumeTags {
     return TAKEN_FOR + Sha256.hex(destination + " " + name).substring(0, 16);
   }
 
-  /// Whether a user has set the tag: it is not internal, or it is a grant.
+  /// Whether a user has set the tag: it is not internal, or it is a local grant. A client's grant
+  /// is excluded, because restoring a backup must not undo the revocation of a certificate.
   public static boolean isSetByUser(String tag) {
-    return !isInternal(tag) || tag.startsWith(GRANT_USER) || tag.startsWith(GRANT_GROUP);
+    return !isInternal(tag) || VolumeGrant.parse(tag).filter(it -> it.key() == null).isPresent();
   }
 
   /// The tag of the temporary volume of a restore drill.
@@ -527,12 +511,9 @@ public final class VolumeTags {
       if (!isInternal(tag)) {
         shown.add(tag);
       }
-      if (tag.startsWith(GRANT_USER)) {
-        shown.add("granted to user " + tag.substring(GRANT_USER.length()));
-      }
-      if (tag.startsWith(GRANT_GROUP)) {
-        shown.add("granted to group " + tag.substring(GRANT_GROUP.length()));
-      }
+      VolumeGrant.parse(tag)
+          .ifPresent(it ->
+              shown.add("granted to " + it.grantee() + (it.readOnly() ? " (read-only)" : "")));
       if (tag.startsWith(HOLD)) {
         holds.add("held by " + tag.substring(HOLD.length()));
       }

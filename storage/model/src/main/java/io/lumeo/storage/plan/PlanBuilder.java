@@ -9,6 +9,7 @@ import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.content.CloneBasedInspector;
 import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.naming.SnapshotAliasMapper;
+import io.lumeo.storage.naming.VolumeGrant;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
 import java.util.ArrayList;
@@ -419,6 +420,20 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     tags.addAll(change.add());
     if (tags.equals(volume.tags())) {
       return note("the tags of '%s' are unchanged", name);
+    }
+    if (VolumeGrant.in(changed).size() == changed.size()) {
+      var grant = VolumeGrant.in(changed).getFirst();
+      var access =
+          (grant.readOnly() ? "read-only access" : "access")
+              + " to '"
+              + name
+              + "'"
+              + (grant.expires() == null ? "" : " until " + grant.expires());
+      return change.add().isEmpty()
+          ? retag("revoke the access of %s to '%s'".formatted(grant.grantee(), name), volume, tags)
+              .expect("%s has no access to '%s'", grant.grantee(), name)
+          : retag("grant %s %s".formatted(grant.grantee(), access), volume, tags)
+              .expect("%s has %s", grant.grantee(), access);
     }
     var holder = VolumeTags.holderIn(changed).filter(_ -> changed.size() == 1).orElse(null);
     if (holder == null) {

@@ -23,7 +23,7 @@ class BackupTagsTest {
 
   @Test
   void onlyUserTagsAndGrantsAreRecovered() {
-    assertThat(List.of("web", VolumeTags.grantToUser("qemu"), VolumeTags.grantToGroup("kvm")))
+    assertThat(List.of("web", "lumeo.grant-user=qemu", "lumeo.grant-group=kvm"))
         .allMatch(VolumeTags::isSetByUser);
     assertThat(
             List.of(

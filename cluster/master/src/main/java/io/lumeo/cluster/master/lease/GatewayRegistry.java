@@ -55,7 +55,8 @@ public final class GatewayRegistry {
                 last.status().host(),
                 last.status().uri(),
                 !term.hasElapsed(term.timings().suspect(), last.nanos()),
-                volumes.getOrDefault(last.status().node(), 0)))
+                volumes.getOrDefault(last.status().node(), 0),
+                last.status().tls()))
         .toList();
   }
 }

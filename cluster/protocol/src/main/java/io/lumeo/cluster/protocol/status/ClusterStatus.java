@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /// The status of a cluster as shown to users. Sizes are in bytes and include all replicas.
 ///
@@ -129,7 +130,13 @@ public record ClusterStatus(
   ///
   /// @param uri the URI for clients, with `{name}` in place of the volume name
   public record GatewayInfo(
-      String node, String address, String host, String uri, boolean up, int volumes) {}
+      String node,
+      String address,
+      String host,
+      String uri,
+      boolean up,
+      int volumes,
+      @Nullable NbdTlsListener tls) {}
 
   /// The space usage of one datanode or of the cluster.
   ///

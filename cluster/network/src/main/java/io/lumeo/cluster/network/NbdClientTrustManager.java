@@ -1,0 +1,51 @@
+package io.lumeo.cluster.network;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
+import java.security.cert.PKIXBuilderParameters;
+import java.security.cert.TrustAnchor;
+import java.security.cert.X509Certificate;
+import java.time.InstantSource;
+import java.util.Date;
+import java.util.List;
+import java.util.stream.Collectors;
+import javax.net.ssl.CertPathTrustManagerParameters;
+import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509TrustManager;
+
+/// Accepts the client certificates of the given CAs, even expired ones.
+///
+/// The grant, which names the key, has the expiry of the latest certificate. A running QEMU cannot
+/// reload its certificate, and must be able to reconnect with the one from before a renewal.
+record NbdClientTrustManager(List<X509Certificate> authorities, InstantSource clock)
+    implements X509TrustManager {
+  @Override
+  public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
+    var now = clock.instant();
+    var expires = chain[0].getNotAfter().toInstant();
+    try {
+      ClusterTrustManager.requireClockSet(now);
+      var anchors =
+          authorities.stream().map(ca -> new TrustAnchor(ca, null)).collect(Collectors.toSet());
+      var parameters = new PKIXBuilderParameters(anchors, null);
+      parameters.setRevocationEnabled(false);
+      parameters.setDate(Date.from(now.isAfter(expires) ? expires : now));
+      var factory = TrustManagerFactory.getInstance("PKIX");
+      factory.init(new CertPathTrustManagerParameters(parameters));
+      ((X509TrustManager) factory.getTrustManagers()[0]).checkClientTrusted(chain, type);
+    } catch (GeneralSecurityException | ClusterException e) {
+      throw new CertificateException(e.getMessage(), e);
+    }
+  }
+
+  @Override
+  public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
+    throw new CertificateException("only clients are trusted");
+  }
+
+  @Override
+  public X509Certificate[] getAcceptedIssuers() {
+    return authorities.toArray(X509Certificate[]::new);
+  }
+}

@@ -1,0 +1,62 @@
+package io.lumeo.nbd.server;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.common.Sha256;
+import io.lumeo.nbd.NbdGrant;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import jdk.net.UnixDomainPrincipal;
+
+/// A client that may use only the exports that were granted to it.
+///
+/// @param description its name in error messages
+/// @param principals its identities, as in [NbdGrant#principal]
+record RestrictedClient(String description, Set<String> principals) {
+  static RestrictedClient of(UnixDomainPrincipal peer) {
+    var user = peer.user().getName();
+    return new RestrictedClient(
+        "user " + user, Set.of("user:" + user, "group:" + peer.group().getName()));
+  }
+
+  /// The key identifies the client. Its name could be given to another client after a revocation.
+  static RestrictedClient of(X509Certificate certificate) {
+    return new RestrictedClient(
+        "this certificate", Set.of("key:" + Sha256.hex(certificate.getPublicKey().getEncoded())));
+  }
+
+  /// Selects this client's grants that have not expired.
+  Stream<NbdGrant> valid(List<NbdGrant> grants) {
+    var now = Instant.now();
+    return own(grants).filter(grant -> !grant.isExpired(now));
+  }
+
+  /// Finds the grant for an export name or UUID. The error does not reveal which exports exist.
+  NbdGrant require(List<NbdGrant> grants, String name) throws StorageException {
+    var named =
+        own(grants)
+            .filter(grant -> grant.export().equals(name) || grant.uuid().equals(name))
+            .toList();
+    if (named.isEmpty()) {
+      throw new StorageException.Denied(
+          "%s has no access to '%s'; grant that volume on the server".formatted(description, name));
+    }
+    return valid(named)
+        .findFirst()
+        .orElseThrow(() ->
+            new StorageException.Denied(
+                "the certificate of %s expired at %s, and the server's date is %s; renew it, or correct the clock"
+                    .formatted(
+                        named.getFirst().grantee(),
+                        named.getFirst().expires(),
+                        LocalDate.now(ZoneOffset.UTC))));
+  }
+
+  private Stream<NbdGrant> own(List<NbdGrant> grants) {
+    return grants.stream().filter(grant -> principals.contains(grant.principal()));
+  }
+}

@@ -1,0 +1,89 @@
+package io.lumeo.service.vm;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.lumeo.agent.ManagedHost;
+import io.lumeo.cluster.driver.ClusterAdmin;
+import io.lumeo.cluster.network.NbdClientCertificate;
+import io.lumeo.cluster.network.NbdServerDirectory;
+import io.lumeo.cluster.network.NbdServerNames;
+import io.lumeo.cluster.protocol.status.NbdTlsListener;
+import io.lumeo.service.client.RunningServerInfo;
+import io.lumeo.storage.StorageSystemException;
+import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/// The NBD ports and the certificate authority of a pool or cluster.
+///
+/// @param addresses the `host:port` of each running server
+/// @param authorityUuid empty if a pool has no CA yet
+/// @param usesExternalCa whether the servers have certificates from the administrator's CA
+/// @param howToListen the instruction for a system without addresses
+record RemoteAccessPoint(
+    List<String> addresses,
+    Optional<String> authorityUuid,
+    boolean usesExternalCa,
+    NbdClientCertificate.Issuer issuer,
+    String howToListen) {
+  /// Empty for a system whose volumes Lumeo does not serve.
+  static Optional<RemoteAccessPoint> find(ManagedHost host)
+      throws StorageSystemException, IOException {
+    var cluster = host.system().extension(ClusterAdmin.class);
+    if (cluster.isPresent()) {
+      return Optional.of(ofCluster(cluster.get()));
+    }
+    var directory = host.settings().location().selectingDirectory();
+    return directory.isPresent() ? Optional.of(ofPool(directory.get())) : Optional.empty();
+  }
+
+  static RemoteAccessPoint of(ManagedHost host) throws StorageSystemException, IOException {
+    return find(host)
+        .orElseThrow(() ->
+            new StorageSystemException.Unsupported(
+                "%s cannot serve NBD clients; copy the volume to a Lumeo pool or cluster, or use the system's own remote access"
+                    .formatted(host.name())));
+  }
+
+  /// The URI of a volume at each address.
+  List<String> uris(String volume) {
+    return addresses.stream()
+        .map(address -> "nbds://%s/%s".formatted(address, URLEncoder.encode(volume, UTF_8)))
+        .toList();
+  }
+
+  private static RemoteAccessPoint ofCluster(ClusterAdmin cluster) throws StorageSystemException {
+    var listeners = cluster.nbdListeners();
+    return new RemoteAccessPoint(
+        listeners.stream()
+            .map(NbdTlsListener::address)
+            .sorted(Comparator.comparing(address -> address.startsWith("127.")))
+            .distinct()
+            .toList(),
+        Optional.of(cluster.authorityUuid()),
+        listeners.stream().anyMatch(it -> it.externalExpiry() != null),
+        cluster::issue,
+        "set 'nbd_address: 0.0.0.0:10809' on a gateway");
+  }
+
+  private static RemoteAccessPoint ofPool(Path pool) throws IOException {
+    var directory = NbdServerDirectory.in(pool);
+    var server = RunningServerInfo.find(pool);
+    var address =
+        server
+            .map(RunningServerInfo::nbdHost)
+            .flatMap(host ->
+                server
+                    .map(RunningServerInfo::nbdPort)
+                    .map(port -> NbdServerNames.advertised(host, port)));
+    return new RemoteAccessPoint(
+        address.stream().toList(),
+        directory.authorityUuid(),
+        directory.usesExternalCa(),
+        directory::issueClientCertificate,
+        "start the server with --nbd 0.0.0.0:10809, or set 'server.pool.nbd'");
+  }
+}
