@@ -402,11 +402,11 @@ class AgentOnLvmIT {
             .map(String::strip)
             .collect(Collectors.partitioningBy(name -> name.startsWith("home-often-")));
     assertThat(snapshots.get(true)).isNotEmpty();
+    // Replication runs beside retention, so it may still hold any of the older snapshots.
     assertThat(snapshots.get(false))
-        .isNotEmpty()
         .allMatch(gone -> gone.startsWith("lumeo-trash-"))
         .allMatch(gone ->
-            gone.substring(gone.indexOf("home-")).compareTo(snapshots.get(true).getFirst()) < 0);
+            gone.substring(gone.indexOf("home-")).compareTo(snapshots.get(true).getLast()) < 0);
     guest.expectWritten("home");
   }
 
