@@ -81,6 +81,11 @@ for (const system of ['local', 'archive']) {
       await page.getByRole('img', { name: 'Current I/O' }).waitFor();
       await nbd('work', 'write -P 1 0 1M');
     }
+    await open('I/O limits');
+    await dialog.getByLabel('IOPS').fill('5000');
+    await visit.confirm('Save');
+    await page.getByText('5000 IOPS', { exact: true }).waitFor();
+
     await open('Take snapshot');
     await dialog.getByLabel('Name').fill('before');
     await visit.confirm('Take snapshot');

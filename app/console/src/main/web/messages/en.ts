@@ -655,6 +655,13 @@ export const en = {
     commands: 'The exact commands',
   },
 
+  ioLimits: {
+    title: 'I/O limits',
+    of: (name: string) => `I/O limits of ${name}`,
+    bandwidth: 'Bandwidth per second',
+    hint: 'For all clients together. Leave empty for no limit.',
+    numberError: 'Enter a whole number.',
+  },
   changes: {
     of: (action: string, name: string): string => `${action} ${name}`,
     clone: 'Clone',

@@ -642,6 +642,13 @@ export const zh: Messages = {
     commands: '具体命令',
   },
 
+  ioLimits: {
+    title: 'I/O 限制',
+    of: (name: string) => `${name} 的 I/O 限制`,
+    bandwidth: '每秒带宽',
+    hint: '所有客户端合计。留空表示不限制。',
+    numberError: '请输入整数。',
+  },
   changes: {
     of: (action, name) => `${action}“${name}”`,
     clone: '克隆',

@@ -196,6 +196,32 @@ export function SetTags({ volume, onClose }: OfVolume) {
   );
 }
 
+export function SetIoLimits({ volume, onClose }: OfVolume) {
+  const { t } = useMessages();
+  const [shown] = useState({
+    iops: volume.ioLimits.maxIops ? String(volume.ioLimits.maxIops) : '',
+    bandwidth: volume.ioLimits.maxBytesPerSecond ? bytes(volume.ioLimits.maxBytesPerSecond) : '',
+  });
+  const [iops, setIops] = useState(shown.iops);
+  const [bandwidth, setBandwidth] = useState(shown.bandwidth);
+  const maxIops = /^\d*$/.test(iops) ? Number(iops) : null;
+  const maxBytesPerSecond = /^0?$/.test(bandwidth) ? 0 : parseBytes(bandwidth);
+  // An untouched field is not sent, because its text is rounded.
+  const ioLimits = { ...(iops !== shown.iops && { maxIops }), ...(bandwidth !== shown.bandwidth && { maxBytesPerSecond }) };
+  const isReady = maxIops !== null && maxBytesPerSecond !== null && Object.keys(ioLimits).length > 0;
+  return (
+    <PlanDialog
+      title={t.ioLimits.of(volume.name)}
+      action={t.save}
+      wish={isReady ? { method: 'PATCH', path: pathOf(volume), body: { ioLimits } } : null}
+      onClose={onClose}
+    >
+      <TextField label="IOPS" value={iops} onChange={setIops} hint={t.ioLimits.hint} error={maxIops === null ? t.ioLimits.numberError : null} />
+      <TextField label={t.ioLimits.bandwidth} value={bandwidth} onChange={setBandwidth} hint={t.ioLimits.hint} error={maxBytesPerSecond === null ? t.sizeError : null} />
+    </PlanDialog>
+  );
+}
+
 const REPLICA_OPTIONS = ['replicas', 'min-replicas'];
 
 /** The options of a pool that can be changed on an existing volume. */

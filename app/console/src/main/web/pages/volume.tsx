@@ -17,7 +17,7 @@ import { addressOf, at, commandOn, driveOf, find, isDirectory, pageOf, useStorag
 import { useMessages } from '../messages/index.ts';
 import { AlertsOf } from './alerts.tsx';
 import { VolumeBackups } from './backups.tsx';
-import { Clone, Delete, GrowVolume, Rename, RollBack, SetReplicas, SetTags, Simple, TakeSnapshot, canGrow, canSnapshot, replicaOptions } from './changes.tsx';
+import { Clone, Delete, GrowVolume, Rename, RollBack, SetIoLimits, SetReplicas, SetTags, Simple, TakeSnapshot, canGrow, canSnapshot, replicaOptions } from './changes.tsx';
 import { SpaceExplanation, canExplain } from './explanation.tsx';
 import { FileSystemSection } from './file-system.tsx';
 import { RetentionSection } from './retention.tsx';
@@ -81,6 +81,7 @@ function Actions({ volume, all }: Of & { all: Located<Volume>[] }) {
       {!isSnapshot && declared.length > 0 && (
         <Opener label={t.changes.replicas} dialog={(onClose) => <SetReplicas volume={volume} declared={declared} onClose={onClose} />} />
       )}
+      {capabilities.includes('io-limits') && <Opener label={t.ioLimits.title} dialog={(onClose) => <SetIoLimits volume={volume} onClose={onClose} />} />}
       {!isSnapshot && <MoveButton volume={volume} />}
       <Opener label={t.changes.rename} dialog={(onClose) => <Rename volume={volume} onClose={onClose} />} />
       <Opener label={t.tags} dialog={(onClose) => <SetTags volume={volume} onClose={onClose} />} />
@@ -228,6 +229,8 @@ function Traffic({ volume: { system, uuid } }: Of) {
 
 function Properties({ volume }: Of) {
   const { t } = useMessages();
+  const { maxIops, maxBytesPerSecond } = volume.ioLimits;
+  const limits = [maxIops && `${maxIops} IOPS`, maxBytesPerSecond && `${bytes(maxBytesPerSecond)}/s`].filter(Boolean).join(' · ');
   const encryption = volume.isUnlocked !== null && (volume.isUnlocked ? t.volumes.encrypted : t.volumes.locked);
   return (
     <Section title={t.volumes.facts}>
@@ -243,6 +246,7 @@ function Properties({ volume }: Of) {
           </Fact>
         )}
         {volume.quotaBytes !== null && <Fact name={t.volumes.quota}>{bytes(volume.quotaBytes)}</Fact>}
+        {limits && <Fact name={t.ioLimits.title}>{limits}</Fact>}
         <Fact name={t.created}>
           <Time at={volume.createdAt} />
         </Fact>

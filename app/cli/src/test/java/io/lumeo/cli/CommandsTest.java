@@ -783,6 +783,22 @@ class CommandsTest {
   }
 
   @Test
+  void ioLimitsAreChangedOneAtATimeAndKeptWithNewTags() {
+    ok("volume", "create", "v", "1M");
+    ok("volume", "set", "v", "--max-iops", "500", "--max-bandwidth", "50M");
+    assertThat(ok("volume", "set", "v", "--max-iops", "100").out())
+        .isEqualTo("volume 'v' is limited to 100 IOPS and 50 MiB/s\n");
+    ok("volume", "set", "v", "--max-iops", "0", "--tag", "prod");
+    assertThat(ok("volume", "show", "v").out()).contains("limited to 50 MiB/s", "prod");
+    assertThat(ok("volume", "set", "v", "--max-bandwidth", "0").out())
+        .isEqualTo("volume 'v' has no I/O limits\n");
+    fails(2, "at least 256 KiB", lumeo.run("volume", "set", "v", "--max-bandwidth", "1K"));
+    ok("snapshot", "create", "v", "s");
+    assertThat(lumeo.run("volume", "set", "v@s", "--max-iops", "100").err())
+        .contains("cannot limit the I/O of snapshot");
+  }
+
+  @Test
   void completionKnowsEveryCommand() {
     var script = CommandLineFixture.run(null, new String[] {"completion"}).out();
 

@@ -5,6 +5,7 @@ import io.lumeo.http.ApiResponse;
 import io.lumeo.pools.NbdExportView;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.ThinPoolView;
+import io.lumeo.storage.naming.IoLimitTags;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.volume.ThinVolume;
 import io.prometheus.metrics.config.EscapingScheme;
@@ -55,6 +56,7 @@ record PoolMetricsExporter(PoolHandle volumes, String version) {
     return out -> {
       write(out, build());
       writeExports(out, pool, volumes.exports());
+      writeLimits(out, pool, list);
       writePool(out, pool);
       write(
           out,
@@ -94,7 +96,30 @@ record PoolMetricsExporter(PoolHandle volumes, String version) {
         used.counter("writes", "Write requests of NBD clients.", one -> one.io().writeCount()),
         used.counter("read_bytes", "Bytes read by NBD clients.", one -> one.io().readBytes()),
         used.counter(
-            "written_bytes", "Bytes written by NBD clients.", one -> one.io().writtenBytes()));
+            "written_bytes", "Bytes written by NBD clients.", one -> one.io().writtenBytes()),
+        used.counter(
+            "throttled_seconds",
+            "Time that connections have waited for the I/O limits.",
+            one -> one.io().throttledMillis() / 1000.0));
+  }
+
+  private static void writeLimits(OutputStream out, ThinPoolView pool, List<ThinVolume> volumes)
+      throws IOException {
+    var limited =
+        new MetricFamilyBuilder<>(
+            "export",
+            volumes.stream().filter(one -> IoLimitTags.parse(one.tags()).isLimited()).toList(),
+            one -> Labels.of("pool", pool.name(), "export", one.name()));
+    write(
+        out,
+        limited.gauge(
+            "max_iops",
+            "Limit of requests per second; 0 for none.",
+            one -> IoLimitTags.parse(one.tags()).maxIops()),
+        limited.gauge(
+            "max_bytes_per_second",
+            "Bandwidth limit; 0 for none.",
+            one -> IoLimitTags.parse(one.tags()).maxBytesPerSecond()));
   }
 
   private static void writePool(OutputStream out, ThinPoolView pool) throws IOException {

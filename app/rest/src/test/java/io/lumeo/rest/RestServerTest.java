@@ -120,10 +120,15 @@ class RestServerTest extends RestServerTestBase {
             "\"sizeBytes\":2097152",
             "\"tags\":[\"t\"]",
             "\"name\":\"w\"",
+            "\"ioLimits\":{\"maxIops\":500,\"maxBytesPerSecond\":0}",
             "\"quotaBytes\":65536")) {
       assertThat(send("PATCH", path, "{" + field + "}").statusCode()).isEqualTo(200);
       assertThat(send("GET", path, "").body()).contains(field);
     }
+    assertThat(send("GET", "/metrics", "").body())
+        .containsPattern("lumeo_export_max_iops\\{export=\"w\".*} 500")
+        .contains("lumeo_export_throttled_seconds_total");
+    assertThat(send("PATCH", path, "{\"ioLimits\":{\"maxIops\":-1}}").statusCode()).isEqualTo(400);
 
     assertThat(send("DELETE", "/api/v1/systems/local/volumes/w", "").statusCode()).isEqualTo(200);
     assertProblem(send("GET", "/api/v1/systems/local/volumes/w", ""), 404, "in the trash");
@@ -444,6 +449,7 @@ class RestServerTest extends RestServerTestBase {
             "# TYPE lumeo_export_connections gauge",
             "# TYPE lumeo_export_read_bytes_total counter",
             "# TYPE lumeo_export_reads_total counter",
+            "# TYPE lumeo_export_throttled_seconds_total counter",
             "# TYPE lumeo_export_writes_total counter",
             "# TYPE lumeo_export_written_bytes_total counter",
             "# TYPE lumeo_pool_data_size_bytes gauge",

@@ -51,7 +51,7 @@ abstract class RestServerTestBase {
             false,
             3,
             List.of("a", "b", "c"),
-            new IoCountersView(4096, 512, 2, 1, 0, 0, 0, 0));
+            new IoCountersView(4096, 512, 2, 1, 0, 0, 0, 0, 0));
     local =
         new PoolHandle(
             ThinVolumeManager.create(PoolFiles.in(directory), format), () -> List.of(export));

@@ -1,6 +1,7 @@
 package io.lumeo.server;
 
 import io.lumeo.block.BlockDevice;
+import io.lumeo.block.IoLimits;
 import io.lumeo.block.StorageException;
 import io.lumeo.nbd.NbdContentId;
 import io.lumeo.nbd.NbdExport;
@@ -12,6 +13,7 @@ import io.lumeo.pools.NbdExportController;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.server.cluster.ChangedBlocksMetadataContext;
 import io.lumeo.service.client.ReconnectingClientMarker;
+import io.lumeo.storage.naming.IoLimitTags;
 import io.lumeo.storage.naming.VolumeGrant;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
@@ -30,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +52,7 @@ public final class PoolNbdExports implements NbdExportProvider {
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
 
   private final ThinVolumeManager volumes;
+  private final Map<ThinDeviceId, IoLimits> ioLimits = new ConcurrentHashMap<>();
   private final Map<ThinDeviceId, Integer> open = new HashMap<>(); // guarded by this
   private final Set<ThinDeviceId> reserved = new HashSet<>(); // guarded by this
 
@@ -59,6 +63,7 @@ public final class PoolNbdExports implements NbdExportProvider {
   /// Exports of a pool that the caller owns and closes after the server.
   public PoolNbdExports(ThinVolumeManager volumes) {
     this.volumes = volumes;
+    volumes.watchVolumes(this::updateIoLimits);
   }
 
   @Override
@@ -180,6 +185,15 @@ public final class PoolNbdExports implements NbdExportProvider {
     return !volume.isSnapshot()
         && !VolumeTags.isInTrash(volume.tags())
         && !VolumeTags.isIncompleteCopy(volume.tags());
+  }
+
+  private void updateIoLimits(ThinVolume volume) {
+    var limits = IoLimitTags.parse(volume.tags());
+    if (limits.isLimited() && !volume.isSnapshot()) {
+      ioLimits.put(volume.id(), limits);
+    } else {
+      ioLimits.remove(volume.id());
+    }
   }
 
   private String onlyVolume() throws StorageException {
@@ -342,6 +356,11 @@ public final class PoolNbdExports implements NbdExportProvider {
       if (!readOnly()) {
         owner.mark(id, contentId.orElseThrow().uuid());
       }
+    }
+
+    @Override
+    public IoLimits ioLimits() {
+      return owner.ioLimits.getOrDefault(id, IoLimits.NONE);
     }
 
     /// Snapshots only: a volume changes while it is read.

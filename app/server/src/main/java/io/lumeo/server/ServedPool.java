@@ -7,6 +7,7 @@ import io.lumeo.cluster.network.NbdServerDirectory;
 import io.lumeo.cluster.network.NbdServerNames;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.nbd.NbdCommandStatistics;
+import io.lumeo.nbd.NbdExportStatistics;
 import io.lumeo.nbd.SocketAddressFormatter;
 import io.lumeo.nbd.protocol.NbdCommand;
 import io.lumeo.nbd.server.NbdServer;
@@ -246,10 +247,11 @@ public final class ServedPool implements Closeable {
   /// The I/O counters of every export ever opened, by name.
   private Map<String, IoCountersView> io() {
     return nbd.statistics().exports().entrySet().stream()
-        .collect(Collectors.toMap(Map.Entry::getKey, export -> io(export.getValue().commands())));
+        .collect(Collectors.toMap(Map.Entry::getKey, export -> io(export.getValue())));
   }
 
-  private static IoCountersView io(Map<NbdCommand, NbdCommandStatistics> commands) {
+  private static IoCountersView io(NbdExportStatistics export) {
+    var commands = export.commands();
     var none = new NbdCommandStatistics(0, 0, 0, 0);
     var read = commands.getOrDefault(NbdCommand.READ, none);
     var written = commands.getOrDefault(NbdCommand.WRITE, none);
@@ -262,7 +264,8 @@ public final class ServedPool implements Closeable {
         flushed.requests(),
         TimeUnit.NANOSECONDS.toMillis(read.deviceNanos()),
         TimeUnit.NANOSECONDS.toMillis(written.deviceNanos()),
-        TimeUnit.NANOSECONDS.toMillis(flushed.deviceNanos()));
+        TimeUnit.NANOSECONDS.toMillis(flushed.deviceNanos()),
+        TimeUnit.NANOSECONDS.toMillis(export.throttledNanos()));
   }
 
   private NbdExportView view(ThinVolume volume, List<String> clients, IoCountersView io) {

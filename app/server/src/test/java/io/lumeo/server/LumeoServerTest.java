@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.block.IoLimits;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.cli.pools.PoolFormatOptions;
@@ -22,6 +23,7 @@ import io.lumeo.service.client.DirectoryPoolStorageSystem;
 import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.client.ServedPoolMarker;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.naming.IoLimitTags;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.TmpfsTempDirFactory;
@@ -405,6 +407,25 @@ class LumeoServerTest extends LumeoServerTestBase {
                     volumes.get("old"), _ -> List.of("a client"), () -> "deleted"))
             .isInstanceOf(StorageException.Busy.class);
       }
+    }
+  }
+
+  @Test
+  void ioLimitsReachOpenExportsAndSurviveARollbackAndARestart() throws Exception {
+    var limits = new IoLimits(100, 1 << 20);
+    try (var volumes = ThinVolumeManager.create(PoolFiles.in(directory), FORMAT)) {
+      volumes.createVolume("v", 1 << 20, Set.of(), null, null);
+      volumes.createSnapshot("s", "v", Set.of());
+      try (var export = new PoolNbdExports(volumes).open("v")) {
+        assertThat(export.ioLimits()).isEqualTo(IoLimits.NONE);
+        volumes.setTags("v", IoLimitTags.of(limits));
+        assertThat(export.ioLimits()).isEqualTo(limits);
+      }
+      volumes.rollback("v", "s");
+    }
+    try (var volumes = ThinVolumeManager.openWithoutReclaim(PoolFiles.in(directory));
+        var export = new PoolNbdExports(volumes).open("v")) {
+      assertThat(export.ioLimits()).isEqualTo(limits);
     }
   }
 

@@ -53,6 +53,7 @@ final class PoolInventoryMapper {
           StorageCapability.EXTEND_ONLINE,
           StorageCapability.SHRINK,
           StorageCapability.QUOTA,
+          StorageCapability.IO_LIMITS,
           StorageCapability.TRIM);
   private static final Set<StorageCapability> SNAPSHOT_CAPABILITIES = commonAnd();
   private static final Set<StorageCapability> ROLLBACK_SNAPSHOT_CAPABILITIES =
@@ -175,6 +176,7 @@ final class PoolInventoryMapper {
             StorageCapability.EXTEND_DATA,
             StorageCapability.EXTEND_METADATA,
             StorageCapability.QUOTA,
+            StorageCapability.IO_LIMITS,
             StorageCapability.EXTERNAL_ORIGIN,
             StorageCapability.SCRUB,
             StorageCapability.REPAIR_DATA,

@@ -1,6 +1,7 @@
 package io.lumeo.nbd;
 
 import io.lumeo.block.BlockDevice;
+import io.lumeo.block.IoLimits;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
@@ -23,6 +24,11 @@ public interface NbdExport extends Closeable {
   /// A one-line description; may be empty.
   default String description() {
     return "";
+  }
+
+  /// The current limits. It is called for every request, and must not block.
+  default IoLimits ioLimits() {
+    return IoLimits.NONE;
   }
 
   /// The identity of the content; empty if it is unknown.

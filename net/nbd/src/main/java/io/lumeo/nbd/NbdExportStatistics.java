@@ -7,6 +7,10 @@ import java.util.Map;
 ///
 /// @param connections currently open
 /// @param connectionsTotal opened since the start
+/// @param throttledNanos how long connections have waited for the I/O limits, in total
 /// @param commands one entry for each command except [NbdCommand#DISCONNECT]
 public record NbdExportStatistics(
-    int connections, long connectionsTotal, Map<NbdCommand, NbdCommandStatistics> commands) {}
+    int connections,
+    long connectionsTotal,
+    long throttledNanos,
+    Map<NbdCommand, NbdCommandStatistics> commands) {}

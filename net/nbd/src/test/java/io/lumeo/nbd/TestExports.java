@@ -1,6 +1,7 @@
 package io.lumeo.nbd;
 
 import io.lumeo.block.BlockDevice;
+import io.lumeo.block.IoLimits;
 import io.lumeo.block.StorageException;
 import java.io.IOException;
 import java.util.List;
@@ -12,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// Exports for tests; counts how many are open.
 public final class TestExports implements NbdExportProvider {
   private final Map<String, BlockDevice> devices = new ConcurrentSkipListMap<>();
+  private final Map<String, IoLimits> ioLimits = new ConcurrentSkipListMap<>();
   private final AtomicInteger open = new AtomicInteger();
   private final AtomicInteger opened = new AtomicInteger();
   private volatile List<NbdGrant> grants = List.of();
@@ -45,6 +47,10 @@ public final class TestExports implements NbdExportProvider {
   @Override
   public NbdExport openGranted(NbdGrant grant, boolean reconnects) throws IOException {
     return open(grant.export());
+  }
+
+  public void limit(String name, IoLimits limits) {
+    ioLimits.put(name, limits);
   }
 
   public int openCount() {
@@ -82,6 +88,11 @@ public final class TestExports implements NbdExportProvider {
       @Override
       public String description() {
         return "about " + name;
+      }
+
+      @Override
+      public IoLimits ioLimits() {
+        return ioLimits.getOrDefault(name, IoLimits.NONE);
       }
 
       /// The export named `told` has a context that flags every odd byte.

@@ -7,14 +7,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentVisitor;
+import io.lumeo.block.IoLimits;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.gateway.GatewayNbdExports;
 import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.nbd.server.NbdServer;
 import io.lumeo.simulation.SimulatedCluster.Shape;
+import io.lumeo.storage.naming.IoLimitTags;
 import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -85,6 +89,26 @@ class GatewayNbdExportsTest {
         for (int block = 0; block < 24; block++) {
           assertThat(read(other, (long) block * BLOCK, BLOCK)).isEqualTo(filled(BLOCK, block));
         }
+      }
+    });
+  }
+
+  @Test
+  void ioLimitsReachTheHolderAndAStandby() throws Exception {
+    var limits = new IoLimits(100, 1 << 20);
+    var open = new ArrayList<NbdExport>();
+    beside(() -> open.add(new GatewayNbdExports(cluster.gateway("gateway-1")).open("data")));
+    assertThat(open.getFirst().ioLimits()).isEqualTo(IoLimits.NONE);
+
+    cluster.submit(
+        new ClusterVolumeChange.Update(
+            "data", null, List.copyOf(IoLimitTags.of(limits)), List.of(), null, null));
+    cluster.runUntil("the next renewal", () -> open.getFirst().ioLimits().equals(limits));
+    beside(() -> {
+      try (var _ = open.getFirst();
+          var standby =
+              new GatewayNbdExports(cluster.gateway("gateway-2")).openReconnecting("data")) {
+        assertThat(standby.ioLimits()).isEqualTo(limits);
       }
     });
   }

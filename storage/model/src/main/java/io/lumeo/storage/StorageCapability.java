@@ -26,6 +26,8 @@ public enum StorageCapability {
   SHRINK,
   /// A volume's use of pool space can be limited.
   QUOTA,
+  /// The IOPS and bandwidth of a volume can be limited.
+  IO_LIMITS,
   /// A new volume can read its unwritten ranges from a file or device.
   EXTERNAL_ORIGIN,
   /// The system can extend the pool automatically.

@@ -19,6 +19,7 @@ import io.lumeo.service.vm.GuestDiskService;
 import io.lumeo.service.vm.ImageFormat;
 import io.lumeo.service.vm.RemoteVolumeExport;
 import io.lumeo.service.vm.VolumeAccessService;
+import io.lumeo.service.volume.IoLimitEdit;
 import io.lumeo.service.volume.ResizeSpec;
 import io.lumeo.service.volume.TagEdit;
 import io.lumeo.service.volume.VolumeLookup;
@@ -375,7 +376,7 @@ final class VolumeCommands {
   @Command(
       name = "set",
       description = {
-        "Change the tags, quota or replicas of a volume or snapshot.",
+        "Change the tags, quota, I/O limits or replicas of a volume or snapshot.",
         "In a cluster, the option replicas is the number of copies, and min-replicas the number that a write needs."
       })
   int set(
@@ -388,17 +389,35 @@ final class VolumeCommands {
               names = "--quota",
               paramLabel = "SIZE",
               description = "Maximum pool space that the volume may use; 0 for no limit.")
-          @Nullable ByteSize quota)
+          @Nullable ByteSize quota,
+      @Option(
+              names = "--max-iops",
+              paramLabel = "N",
+              description =
+                  "Maximum reads and writes per second, of all clients together; 0 for no limit.")
+          @Nullable Long maxIops,
+      @Option(
+              names = "--max-bandwidth",
+              paramLabel = "SIZE",
+              description =
+                  "Maximum bytes read and written per second, such as 50M; 0 for no limit.")
+          @Nullable ByteSize maxBandwidth)
       throws StorageSystemException, IOException {
-    if (tags.isEmpty() && quota == null && driverOptions.values().isEmpty()) {
+    var ioLimits = new IoLimitEdit(maxIops, maxBandwidth == null ? null : maxBandwidth.bytes());
+    if (tags.isEmpty() && ioLimits.isEmpty() && quota == null && driverOptions.values().isEmpty()) {
       throw new StorageException.InvalidArgument(
-          "specify --tag, --add-tag, --remove-tag, --quota or --option");
+          "specify --tag, --add-tag, --remove-tag, --quota, --max-iops, --max-bandwidth or --option");
     }
     var quotaBytes = quota == null ? null : quota.bytes();
     return session.print(
         options,
         volumes(options)
-            .set(VolumeLookup.any(address), tags.edit(), quotaBytes, driverOptions.values()));
+            .set(
+                VolumeLookup.any(address),
+                tags.edit(),
+                quotaBytes,
+                ioLimits,
+                driverOptions.values()));
   }
 
   /// The options that change tags.

@@ -11,6 +11,7 @@ import io.lumeo.grpc.GrpcService;
 import io.lumeo.grpc.generated.Containerd;
 import io.lumeo.plugins.containerd.LayerStore.Layer;
 import io.lumeo.service.mount.AttachmentService;
+import io.lumeo.service.volume.IoLimitEdit;
 import io.lumeo.service.volume.ProvisioningService;
 import io.lumeo.service.volume.ProvisioningService.ProvisioningSpec;
 import io.lumeo.storage.StorageSystemException;
@@ -113,6 +114,7 @@ public final class ContainerdSnapshotter {
                 sizeBytes,
                 source,
                 List.of("containerd", ownerTag),
+                IoLimitEdit.NONE,
                 new TreeMap<>()));
     try {
       if (source != null && volume.sizeBytes() > source.sizeBytes()) {

@@ -138,6 +138,7 @@ record CsiControllerService(CsiDriver driver) {
             parameters.pool(),
             parameters.tags(),
             parameters.options(),
+            parameters.ioLimits().toString(),
             source.getSnapshot().getId(),
             source.getVolume().getId()));
   }
@@ -185,7 +186,13 @@ record CsiControllerService(CsiDriver driver) {
       volume =
           driver.storage.create(
               new ProvisioningSpec(
-                  pool.uuid(), name, sizeBytes, source, tags, parameters.options()));
+                  pool.uuid(),
+                  name,
+                  sizeBytes,
+                  source,
+                  tags,
+                  parameters.ioLimits(),
+                  parameters.options()));
     }
     if (exceeds(volume.sizeBytes(), range)) {
       driver.storage.delete(volume);

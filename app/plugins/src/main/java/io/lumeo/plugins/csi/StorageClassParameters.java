@@ -3,6 +3,9 @@ package io.lumeo.plugins.csi;
 import static io.lumeo.grpc.GrpcService.error;
 
 import io.grpc.Status.Code;
+import io.lumeo.block.StorageException;
+import io.lumeo.plugins.IoLimitOptions;
+import io.lumeo.service.volume.IoLimitEdit;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -17,10 +20,14 @@ import java.util.stream.Stream;
 /// @param overcommit the limit of the volumes' total size, as a multiple of the pool's size
 /// @param options all other parameters, which the pool must declare as volume options
 record StorageClassParameters(
-    String pool, List<String> tags, double overcommit, SortedMap<String, String> options) {
+    String pool,
+    List<String> tags,
+    double overcommit,
+    IoLimitEdit ioLimits,
+    SortedMap<String, String> options) {
   private static final String DEFAULT_OVERCOMMIT = "10";
 
-  static StorageClassParameters parse(Map<String, String> parameters) {
+  static StorageClassParameters parse(Map<String, String> parameters) throws StorageException {
     var rest = new TreeMap<>(parameters);
     rest.keySet().removeIf(key -> key.startsWith("csi.storage.k8s.io/"));
     var pool = Objects.requireNonNullElse(rest.remove("pool"), "");
@@ -35,6 +42,7 @@ record StorageClassParameters(
         pool,
         Stream.of(tags.split(",")).map(String::strip).filter(tag -> !tag.isEmpty()).toList(),
         Double.parseDouble(overcommit),
+        IoLimitOptions.take(rest),
         rest);
   }
 }

@@ -10,6 +10,7 @@ import io.lumeo.filesystem.FileSystemType;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.HttpServer;
 import io.lumeo.http.HttpServerRequest;
+import io.lumeo.plugins.IoLimitOptions;
 import io.lumeo.service.mount.AttachmentService;
 import io.lumeo.service.mount.StorageWaiter;
 import io.lumeo.service.volume.ProvisioningService;
@@ -127,6 +128,7 @@ public final class DockerVolumePlugin implements HttpServer.Handler {
     var type = options.remove("fs");
     var pool = Objects.requireNonNullElse(options.remove("pool"), "");
     var tags = new ArrayList<>(List.of(TAG));
+    var ioLimits = IoLimitOptions.take(options);
     var list = options.remove("tags");
     if (list != null) {
       tags.addAll(List.of(list.split(",", -1)));
@@ -147,7 +149,7 @@ public final class DockerVolumePlugin implements HttpServer.Handler {
     }
     var existing = find(name);
     if (existing.isEmpty()) {
-      storage.create(new ProvisioningSpec(pool, name, sizeBytes, source, tags, options));
+      storage.create(new ProvisioningSpec(pool, name, sizeBytes, source, tags, ioLimits, options));
     } else if (size != null) {
       storage.grow(existing.get(), sizeBytes); // finishes an interrupted clone
     }

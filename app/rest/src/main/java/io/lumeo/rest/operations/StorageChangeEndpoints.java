@@ -25,6 +25,7 @@ import io.lumeo.service.snapshot.RollbackSpec;
 import io.lumeo.service.snapshot.SnapshotService;
 import io.lumeo.service.snapshot.SnapshotSpec;
 import io.lumeo.service.volume.CloneSpec;
+import io.lumeo.service.volume.IoLimitEdit;
 import io.lumeo.service.volume.ResizeSpec;
 import io.lumeo.service.volume.TagEdit;
 import io.lumeo.service.volume.TrashService;
@@ -42,6 +43,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -275,7 +277,11 @@ record StorageChangeEndpoints(StorageSystemRegistry systems) implements Endpoint
     var tags =
         wanted.tags() == null ? null : new TagEdit(tags(wanted.tags()), List.of(), List.of());
     return volumes.set(
-        ref(call), tags, wanted.quotaBytes(), VolumeCreateRequest.asText(wanted.options()));
+        ref(call),
+        tags,
+        wanted.quotaBytes(),
+        Objects.requireNonNullElse(wanted.ioLimits(), IoLimitEdit.NONE),
+        VolumeCreateRequest.asText(wanted.options()));
   }
 
   private ChangeSetResult delete(ServiceContext context, RequestContext call)

@@ -5,6 +5,7 @@ import io.lumeo.agent.runs.VolumeSelection;
 import io.lumeo.alerts.DisplayedHealthStatus;
 import io.lumeo.alerts.HealthOverview;
 import io.lumeo.alerts.UsageThresholds;
+import io.lumeo.block.IoLimits;
 import io.lumeo.policies.RetentionCandidate;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
@@ -13,6 +14,7 @@ import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.RemedyCommandTarget;
+import io.lumeo.storage.naming.IoLimitTags;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
@@ -70,6 +72,7 @@ public record VolumeView(
     List<String> tags,
     @Nullable String address,
     @Nullable Long quotaBytes,
+    IoLimits ioLimits,
     @Nullable String externalOrigin,
     @Nullable Long exclusiveBytes,
     @Nullable Instant countedAt,
@@ -151,6 +154,7 @@ public record VolumeView(
         volume.tags().stream().filter(tag -> !VolumeTags.isInternal(tag)).toList(),
         volume.attributes().address(),
         volume.attributes().quotaBytes(),
+        IoLimitTags.parse(volume.tags()),
         volume.attributes().externalOrigin(),
         counted == null ? null : Long.valueOf(counted.exclusiveBytes()),
         counted == null ? null : counted.countedAt(),

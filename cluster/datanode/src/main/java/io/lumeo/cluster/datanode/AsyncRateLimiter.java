@@ -1,5 +1,6 @@
 package io.lumeo.cluster.datanode;
 
+import io.lumeo.block.TokenBucket;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.EventLoop;
 import java.time.Duration;
@@ -7,28 +8,26 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/// A non-blocking limiter of bytes per second.
+/// Makes the tasks of an event loop wait for one [TokenBucket] of bytes.
 final class AsyncRateLimiter {
   /// The maximum credit for unused time. Without it, late timers would lower the rate.
-  private static final long BURST_NANOS = 20_000_000;
+  private static final Duration BURST = Duration.ofMillis(20);
 
   private record Waiter(CompletableFuture<Ack> granted) {}
 
   private final EventLoop loop;
   private final Map<Waiter, EventLoop.Timer> waiting = new LinkedHashMap<>();
-  private long bytesPerSecond;
-  private long nextFreeNanos;
+  private TokenBucket bucket;
 
   AsyncRateLimiter(EventLoop loop) {
     this.loop = loop;
-    this.nextFreeNanos = loop.nanos();
+    this.bucket = new TokenBucket(0, BURST, loop.nanos());
   }
 
   /// Sets the rate; 0 is no limit. A change ends all waits: at the old rate they may last for days.
   void setRate(long newBytesPerSecond) {
-    if (bytesPerSecond != newBytesPerSecond) {
-      bytesPerSecond = newBytesPerSecond;
-      nextFreeNanos = loop.nanos();
+    if (bucket.ratePerSecond() != newBytesPerSecond) {
+      bucket = new TokenBucket(newBytesPerSecond, BURST, loop.nanos());
       waiting.forEach((wait, timer) -> {
         timer.cancel();
         loop.schedule(Duration.ZERO, () -> wait.granted().complete(Ack.OK));
@@ -39,14 +38,8 @@ final class AsyncRateLimiter {
 
   /// Completes when the rate permits these and all earlier bytes.
   CompletableFuture<Ack> acquire(long bytes) {
-    if (bytesPerSecond <= 0) {
-      return FutureCombinators.done();
-    }
-    long now = loop.nanos();
-    long wait =
-        Math.max(nextFreeNanos - now, -BURST_NANOS) + bytes * 1_000_000_000 / bytesPerSecond;
-    nextFreeNanos = now + wait;
-    if (wait <= 0) {
+    long wait = bucket.reserve(bytes, loop.nanos());
+    if (wait == 0) {
       return FutureCombinators.done();
     }
     var granted = new CompletableFuture<Ack>();

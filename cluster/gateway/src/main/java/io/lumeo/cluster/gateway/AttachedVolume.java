@@ -1,5 +1,6 @@
 package io.lumeo.cluster.gateway;
 
+import io.lumeo.block.IoLimits;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -43,6 +44,7 @@ public final class AttachedVolume {
   private final @Nullable Long branch;
   private volatile long sizeBytes;
   private volatile String name;
+  private volatile IoLimits ioLimits = IoLimits.NONE;
   private boolean pinned;
   private int users;
   private boolean detaching;
@@ -70,6 +72,11 @@ public final class AttachedVolume {
     this.pinned = granted.pinned();
     lease.setWitness(this::witness);
     context.loop().onComplete(lease.ended(), this::abort, this::abort);
+  }
+
+  /// The limits as of the last lease renewal.
+  IoLimits ioLimits() {
+    return ioLimits;
   }
 
   /// The volume's uuid, and the epoch with which this attachment began.
@@ -223,6 +230,7 @@ public final class AttachedVolume {
   CompletableFuture<Ack> update(MasterRequest.VolumeAttachment attachment) {
     name = attachment.name();
     pinned = attachment.pinned();
+    ioLimits = Objects.requireNonNullElse(attachment.ioLimits(), IoLimits.NONE);
     return context.then(
         table.load(attachment.sizeBytes()),
         _ -> {

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.gateway;
 
+import io.lumeo.block.IoLimits;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -28,6 +29,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -339,6 +341,7 @@ public final class Gateway implements RpcHandler {
                             reply.lease(),
                             reply.name(),
                             reply.sizeBytes(),
+                            Objects.requireNonNullElse(reply.ioLimits(), IoLimits.NONE),
                             reply.branch(),
                             address));
               });

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.gateway;
 
+import io.lumeo.block.IoLimits;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
@@ -165,6 +166,11 @@ public final class GatewayNbdExports implements NbdExportProvider {
     @Override
     public Optional<NbdContentId> contentId() {
       return device.contentId();
+    }
+
+    @Override
+    public IoLimits ioLimits() {
+      return device.ioLimits();
     }
 
     @Override

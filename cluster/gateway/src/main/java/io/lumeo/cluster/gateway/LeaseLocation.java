@@ -1,5 +1,6 @@
 package io.lumeo.cluster.gateway;
 
+import io.lumeo.block.IoLimits;
 import io.lumeo.cluster.protocol.VolumeLease;
 import org.jspecify.annotations.Nullable;
 
@@ -10,6 +11,8 @@ sealed interface LeaseLocation {
   String name();
 
   long sizeBytes();
+
+  IoLimits ioLimits();
 
   /// Changes with every rollback; null if the masters do not report it.
   @Nullable Long branch();
@@ -32,6 +35,11 @@ sealed interface LeaseLocation {
     }
 
     @Override
+    public IoLimits ioLimits() {
+      return volume.ioLimits();
+    }
+
+    @Override
     public @Nullable Long branch() {
       return volume.branch();
     }
@@ -39,6 +47,11 @@ sealed interface LeaseLocation {
 
   /// The gateway at `address`.
   record Remote(
-      VolumeLease lease, String name, long sizeBytes, @Nullable Long branch, String address)
+      VolumeLease lease,
+      String name,
+      long sizeBytes,
+      IoLimits ioLimits,
+      @Nullable Long branch,
+      String address)
       implements LeaseLocation {}
 }

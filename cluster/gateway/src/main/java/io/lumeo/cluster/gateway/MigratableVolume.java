@@ -3,6 +3,7 @@ package io.lumeo.cluster.gateway;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.lumeo.block.IoLimits;
 import io.lumeo.cluster.gateway.LeaseLocation.Local;
 import io.lumeo.cluster.gateway.LeaseLocation.Remote;
 import io.lumeo.cluster.protocol.Ack;
@@ -82,6 +83,10 @@ public final class MigratableVolume {
 
   public long sizeBytes() {
     return location.sizeBytes();
+  }
+
+  IoLimits ioLimits() {
+    return location.ioLimits();
   }
 
   public boolean isReadOnly() {

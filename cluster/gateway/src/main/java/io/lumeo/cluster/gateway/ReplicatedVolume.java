@@ -3,6 +3,7 @@ package io.lumeo.cluster.gateway;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.ExtentVisitor;
+import io.lumeo.block.IoLimits;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.cluster.protocol.Ack;
@@ -50,6 +51,10 @@ public final class ReplicatedVolume implements BlockDevice {
 
   Optional<NbdContentId> contentId() {
     return volume.contentId();
+  }
+
+  IoLimits ioLimits() {
+    return volume.ioLimits();
   }
 
   public String name() {

@@ -61,6 +61,6 @@ class GatewayLeaseTest {
 
   private static MasterRequest.VolumeAttachment grant(long epoch) {
     return new MasterRequest.VolumeAttachment(
-        new VolumeLease("v", epoch), "v", 4096, false, false, 0L, null);
+        new VolumeLease("v", epoch), "v", 4096, false, false, 0L, null, null);
   }
 }

@@ -26,6 +26,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.TreeMap;
 
 /// Assembles and starts a gateway, and reports its health and metrics.
 final class GatewayBootstrap implements NodeHealthReporter {
@@ -151,5 +152,34 @@ final class GatewayBootstrap implements NodeHealthReporter {
   public void collectMetrics(NodeMetricsBuilder metrics) {
     heartbeats.measure(metrics);
     metrics.gauge("nbd_clients", "Connections that have a volume open.", nbd.clients().size());
+    collectIoLimits(metrics);
+  }
+
+  private void collectIoLimits(NodeMetricsBuilder metrics) {
+    var iops = new TreeMap<String, Double>();
+    var bandwidth = new TreeMap<String, Double>();
+    for (var client : nbd.clients()) {
+      var limits = client.export().ioLimits();
+      if (limits.isLimited()) {
+        iops.put(client.export().name(), (double) limits.maxIops());
+        bandwidth.put(client.export().name(), (double) limits.maxBytesPerSecond());
+      }
+    }
+    var throttled = new TreeMap<String, Double>();
+    nbd.statistics()
+        .exports()
+        .forEach((name, export) -> {
+          if (export.throttledNanos() > 0) {
+            throttled.put(name, export.throttledNanos() / 1e9);
+          }
+        });
+    metrics.gauges("export_max_iops", "Limit of requests per second; 0 for none.", "export", iops);
+    metrics.gauges(
+        "export_max_bytes_per_second", "Bandwidth limit; 0 for none.", "export", bandwidth);
+    metrics.counters(
+        "export_throttled_seconds",
+        "Time that connections have waited for the I/O limits.",
+        "export",
+        throttled);
   }
 }

@@ -48,6 +48,17 @@ final class NodeMetricsBuilder {
     metrics.add(CounterSnapshot.builder().name(PREFIX + name).help(help).dataPoint(point).build());
   }
 
+  void counters(String name, String help, String label, Map<String, Double> totals) {
+    var counter = CounterSnapshot.builder().name(PREFIX + name).help(help);
+    totals.forEach((key, total) ->
+        counter.dataPoint(
+            CounterDataPointSnapshot.builder()
+                .labels(labels.add(label, key))
+                .value(total)
+                .build()));
+    metrics.add(counter.build());
+  }
+
   String text() {
     return PrometheusTextFormatWriter.create().toDebugString(new MetricSnapshots(metrics));
   }

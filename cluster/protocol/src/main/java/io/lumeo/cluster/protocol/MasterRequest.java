@@ -1,5 +1,6 @@
 package io.lumeo.cluster.protocol;
 
+import io.lumeo.block.IoLimits;
 import io.lumeo.cluster.protocol.status.DatanodeStats;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.cluster.protocol.status.NbdTlsListener;
@@ -100,6 +101,7 @@ public sealed interface MasterRequest<R extends Record> extends ClusterRequest<R
   ///
   /// @param branch changes with every rollback; null from a master of protocol 1.1
   /// @param holderAddress null if the lease is the receiver's, otherwise the address of its gateway
+  /// @param ioLimits null if there are none
   record VolumeAttachment(
       VolumeLease lease,
       String name,
@@ -107,7 +109,8 @@ public sealed interface MasterRequest<R extends Record> extends ClusterRequest<R
       boolean readOnly,
       boolean pinned,
       @Nullable Long branch,
-      @Nullable String holderAddress) {}
+      @Nullable String holderAddress,
+      @Nullable IoLimits ioLimits) {}
 
   /// Releases a lease. Extents that are still open are recovered.
   record ReleaseLease(VolumeLease lease) implements MasterRequest<Ack> {}

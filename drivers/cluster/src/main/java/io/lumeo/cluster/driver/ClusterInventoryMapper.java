@@ -106,6 +106,7 @@ record ClusterInventoryMapper(ClusterStatus status, @Nullable FailoverSocketLink
         EnumSet.of(
             StorageCapability.THIN_SNAPSHOT,
             StorageCapability.CROSS_POOL_SNAPSHOTS,
+            StorageCapability.IO_LIMITS,
             StorageCapability.NODES),
         RaidLayout.LINEAR,
         null,
@@ -168,6 +169,7 @@ record ClusterInventoryMapper(ClusterStatus status, @Nullable FailoverSocketLink
             StorageCapability.EXPLAIN);
     if (!volume.snapshot()) {
       supported.add(StorageCapability.EXTEND_ONLINE);
+      supported.add(StorageCapability.IO_LIMITS);
       // A trim needs the lease.
       if (volume.gateway() == null && !volume.trashed()) {
         supported.add(StorageCapability.TRIM);

@@ -490,6 +490,16 @@ public final class ThinVolumeManager implements Closeable {
     return registry.get(name);
   }
 
+  /// Reports every volume of the catalog now, and again whenever it is created or changed. It is
+  /// for the I/O path, which must not wait for the lock of [#get(ThinDeviceId)].
+  ///
+  /// @param watcher called under that lock; must not block
+  public void watchVolumes(Consumer<ThinVolume> watcher) {
+    try (var _ = registry.lock()) {
+      catalog.watch(watcher);
+    }
+  }
+
   /// Returns the volume with this id.
   ///
   /// @throws StorageException.NotFound if the volume does not exist

@@ -22,6 +22,7 @@ import java.nio.file.StandardOpenOption;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
@@ -39,6 +40,7 @@ import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -120,6 +122,7 @@ public final class VolumeCatalog implements Closeable {
 
   private final Path file;
   private final Map<ThinDeviceId, Entry> entries = new LinkedHashMap<>();
+  private final List<Consumer<ThinVolume>> watchers = new ArrayList<>();
 
   /// Rollbacks whose outcome is not yet recorded.
   private final Map<ThinDeviceId, PendingRollback> rollbacks = new LinkedHashMap<>();
@@ -343,7 +346,7 @@ public final class VolumeCatalog implements Closeable {
 
   private void apply(Entry entry) {
     var id = entry.volume().id();
-    entries.put(id, entry);
+    putInMemory(entry);
     rollbacks.remove(id);
   }
 
@@ -361,6 +364,12 @@ public final class VolumeCatalog implements Closeable {
 
   public Collection<Entry> entries() {
     return Collections.unmodifiableCollection(entries.values());
+  }
+
+  /// Reports every volume now, and again whenever its entry is stored.
+  void watch(Consumer<ThinVolume> watcher) {
+    entries.values().forEach(entry -> watcher.accept(entry.volume()));
+    watchers.add(watcher);
   }
 
   public @Nullable Entry entry(ThinDeviceId id) {
@@ -461,6 +470,7 @@ public final class VolumeCatalog implements Closeable {
   /// Overrides an entry in memory only, for when the file cannot be written.
   void putInMemory(Entry entry) {
     entries.put(entry.volume().id(), entry);
+    watchers.forEach(watcher -> watcher.accept(entry.volume()));
   }
 
   void drop(Collection<ThinDeviceId> ids) throws IOException {

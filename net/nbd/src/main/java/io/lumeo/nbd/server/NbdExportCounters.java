@@ -14,6 +14,7 @@ final class NbdExportCounters {
   private final LongAdder[] errors = adders();
   private final LongAdder[] bytes = adders();
   private final LongAdder[] deviceNanos = adders();
+  private final LongAdder throttledNanos = new LongAdder();
   private final LongAdder opened = new LongAdder();
   private final LongAdder closed = new LongAdder();
   private final FailureLogThrottle logThrottle = new FailureLogThrottle();
@@ -40,6 +41,10 @@ final class NbdExportCounters {
     deviceNanos[command.type()].add(Math.max(0, System.nanoTime() - startNanos));
   }
 
+  void recordThrottled(long nanos) {
+    throttledNanos.add(nanos);
+  }
+
   void recordFailure(NbdCommand command) {
     requests[command.type()].increment();
     errors[command.type()].increment();
@@ -58,7 +63,8 @@ final class NbdExportCounters {
     }
     long closedBefore = closed.sum();
     long openedBefore = opened.sum();
-    return new NbdExportStatistics((int) (openedBefore - closedBefore), openedBefore, commands);
+    return new NbdExportStatistics(
+        (int) (openedBefore - closedBefore), openedBefore, throttledNanos.sum(), commands);
   }
 
   private static LongAdder[] adders() {

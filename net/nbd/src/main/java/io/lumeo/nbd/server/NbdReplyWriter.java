@@ -36,8 +36,8 @@ final class NbdReplyWriter {
   private final StallTimer stallTimer = new StallTimer();
   private final ReentrantLock lock = new ReentrantLock();
   private volatile boolean batching;
-  private int end; // guarded by lock, as are the buffer and `broken`
-  private boolean broken;
+  private int end; // guarded by lock, as is the buffer
+  private volatile boolean broken;
 
   NbdReplyWriter(NbdChannel channel, NativeBufferPool pool, int bufferBytes, boolean structured) {
     this.channel = channel;
@@ -49,6 +49,11 @@ final class NbdReplyWriter {
   /// Tracks how long the client has not been reading replies.
   StallTimer stallTimer() {
     return stallTimer;
+  }
+
+  /// Whether replies can no longer be sent.
+  boolean isBroken() {
+    return broken || !channel.socket().isOpen();
   }
 
   /// Buffers replies until [#endBatch].

@@ -3,11 +3,13 @@ package io.lumeo.nbd.server;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
+import io.lumeo.nbd.NbdContentId;
 import io.lumeo.nbd.protocol.NbdChannel;
 import io.lumeo.nbd.protocol.NbdCommand;
 import io.lumeo.nbd.protocol.NbdError;
 import io.lumeo.nbd.protocol.NbdProtocol;
 import io.lumeo.nbd.protocol.NbdRequestLayout;
+import java.io.EOFException;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.lang.foreign.Arena;
@@ -69,6 +71,7 @@ final class NbdRequestProcessor {
   private final NbdHandshakeResult session;
   private final boolean trimZeroes;
   private final BlockDevice device;
+  private final String volumeId;
   private final NbdRequestValidator validator;
   private final NbdServerContext resources;
   private final NbdExportCounters counters;
@@ -119,6 +122,8 @@ final class NbdRequestProcessor {
     this.session = session;
     this.trimZeroes = trimZeroes;
     this.device = session.export().device();
+    this.volumeId =
+        session.export().contentId().map(NbdContentId::uuid).orElse(session.exportName());
     this.validator = new NbdRequestValidator(session, resources.limits().payloadBytes());
     this.resources = resources;
     this.counters = counters;
@@ -280,6 +285,10 @@ final class NbdRequestProcessor {
       return true;
     }
     var rejection = validate(command, flags, offset, lengthBytes);
+    if (rejection == null && throttle(command, flags, lengthBytes)) {
+      rejection =
+          validate(command, flags, offset, lengthBytes); // the server may be stopping by now
+    }
     if (rejection != null) {
       return reject(command, cookie, lengthBytes, rejection);
     }
@@ -300,6 +309,35 @@ final class NbdRequestProcessor {
   private @Nullable NbdRequestRejection validate(
       NbdCommand command, int flags, long offset, long lengthBytes) {
     return draining ? SHUTTING_DOWN : validator.validate(command, flags, offset, lengthBytes);
+  }
+
+  /// Applies the export's limits, and returns whether the request has waited. The reader itself
+  /// waits, so a limited client holds no shared thread or memory.
+  private boolean throttle(NbdCommand command, int flags, long lengthBytes) throws IOException {
+    var limits = session.export().ioLimits();
+    if (!limits.isLimited() || command == NbdCommand.FLUSH || command == NbdCommand.BLOCK_STATUS) {
+      return false;
+    }
+    boolean unmaps =
+        command == NbdCommand.TRIM
+            || (command == NbdCommand.WRITE_ZEROES && (flags & NbdProtocol.CMD_FLAG_NO_HOLE) == 0);
+    long delayNanos = resources.throttle().reserve(volumeId, limits, unmaps ? 0 : lengthBytes);
+    if (delayNanos == 0) {
+      return false;
+    }
+    replies.endBatch();
+    resources
+        .throttle()
+        .await(
+            delayNanos,
+            () -> draining || replies.isBroken() || !limits.equals(session.export().ioLimits()),
+            counters::recordThrottled);
+    if (replies.isBroken()) {
+      // Its queued writes must not trickle in after those of its successor.
+      throw new EOFException("the client disconnected while its requests were throttled");
+    }
+    replies.beginBatch();
+    return true;
   }
 
   private boolean reject(
@@ -826,6 +864,7 @@ final class NbdRequestProcessor {
     requests.close();
     replies.close();
     resources.releaseStreamBudget(streamBytes);
+    resources.throttle().removeIdle();
     onEnd.run();
   }
 }

@@ -25,6 +25,7 @@ public record NbdServerContext(
     RequestMemoryBudget streams,
     ElasticThreadPool readers,
     ElasticThreadPool workers,
+    IoThrottle throttle,
     ConnectionWatchdog watchdog)
     implements AutoCloseable {
   private static final long IDLE_BUFFER_BYTES = 48L << 20;
@@ -58,6 +59,7 @@ public record NbdServerContext(
         new RequestMemoryBudget(LARGE_STREAMS_BYTES),
         readers,
         new ElasticThreadPool("nbd-worker", WORKERS),
+        new IoThrottle(clock),
         new ConnectionWatchdog(idleInterval(limits), clock));
   }
 

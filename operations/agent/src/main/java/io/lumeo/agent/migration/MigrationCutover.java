@@ -10,9 +10,11 @@ import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.VolumeSelector;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Busy;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.IoLimitTags;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
@@ -316,6 +318,9 @@ public final class MigrationCutover {
       throws StorageSystemException {
     var tags = MigrationRun.userTags(old);
     tags.add(migration.tag());
+    if (targetState.pool().capabilities().contains(StorageCapability.IO_LIMITS)) {
+      tags.addAll(IoLimitTags.of(IoLimitTags.parse(old.tags())));
+    }
     var clone = new Change.CreateClone(copy, migration.draftName(targetState), false, tags);
     var draft = run.create(run.target(), clone, copy);
     run.snapshot(

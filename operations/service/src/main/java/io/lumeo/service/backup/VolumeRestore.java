@@ -17,10 +17,12 @@ import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.ServiceContext;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.NotFound;
 import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.naming.IoLimitTags;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
@@ -33,8 +35,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Restores backups from one repository into one pool.
@@ -144,12 +144,15 @@ record VolumeRestore(
             new TreeSet<>(List.of(VolumeTags.restoredFrom(backup.id()))));
     var wanted = new LinkedHashMap<String, Object>();
     if (properties.isPresent()) {
-      wanted.put(
-          "tags",
-          Stream.concat(
-                  change.tags().stream(),
-                  properties.get().tags().stream().filter(VolumeTags::isSetByUser))
-              .collect(Collectors.toCollection(TreeSet::new)));
+      var tags = new TreeSet<>(change.tags());
+      properties.get().tags().stream().filter(VolumeTags::isSetByUser).forEach(tags::add);
+      if (!there.pool().capabilities().contains(StorageCapability.IO_LIMITS)
+          && tags.removeIf(IoLimitTags::isLimit)) {
+        context.warn(
+            "the I/O limits of %s were not restored: this pool cannot enforce them"
+                .formatted(name));
+      }
+      wanted.put("tags", tags);
       Optional.ofNullable(properties.get().quotaBytes())
           .ifPresent(bytes -> wanted.put("quotaBytes", bytes));
     }

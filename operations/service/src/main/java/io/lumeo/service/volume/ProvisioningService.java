@@ -1,5 +1,6 @@
 package io.lumeo.service.volume;
 
+import io.lumeo.block.IoLimits;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.SizeChange;
 import io.lumeo.service.pool.PoolService;
@@ -9,16 +10,17 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.IoLimitTags;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Provisions volumes and snapshots on the default system for plug-ins. Their callers repeat
@@ -40,6 +42,7 @@ public record ProvisioningService(ServiceContext context) {
       long sizeBytes,
       @Nullable Volume source,
       Collection<String> tags,
+      IoLimitEdit ioLimits,
       SortedMap<String, String> options) {}
 
   /// The volumes and snapshots outside the trash.
@@ -86,9 +89,17 @@ public record ProvisioningService(ServiceContext context) {
   public Volume create(ProvisioningSpec wanted) throws StorageSystemException, IOException {
     var volumes = new VolumeService(context);
     var source = wanted.source();
-    var pool = source == null ? pool(wanted.pool()).uuid() : source.pool();
+    var target =
+        source == null ? pool(wanted.pool()) : names().pool(source.pool(), "pool", _ -> true);
+    var pool = target.uuid();
+    var tags = new ArrayList<>(wanted.tags());
+    tags.addAll(
+        IoLimitTags.of(
+            wanted
+                .ioLimits()
+                .applyTo(IoLimits.NONE, target.capabilities(), "volumes in " + target.name())));
     if (source == null) {
-      var tags = Stream.concat(wanted.tags().stream(), Stream.of(BLANK)).toList();
+      tags.add(BLANK);
       volumes.create(
           new VolumeSpec(
               address(pool),
@@ -101,8 +112,7 @@ public record ProvisioningService(ServiceContext context) {
               wanted.options()));
     } else {
       volumes.createClone(
-          new CloneSpec(
-              address(source.uuid()), wanted.name(), true, wanted.tags(), null, wanted.options()));
+          new CloneSpec(address(source.uuid()), wanted.name(), true, tags, null, wanted.options()));
     }
     var created =
         list().stream()
@@ -162,7 +172,12 @@ public record ProvisioningService(ServiceContext context) {
         remove.stream().filter(tag -> volume.tags().contains(tag) && !add.contains(tag)).toList();
     if (!missing.isEmpty() || !present.isEmpty()) {
       new VolumeService(context)
-          .set(lookup(volume), new TagEdit(null, missing, present), null, new TreeMap<>());
+          .set(
+              lookup(volume),
+              new TagEdit(null, missing, present),
+              null,
+              IoLimitEdit.NONE,
+              new TreeMap<>());
     }
   }
 

@@ -11,6 +11,7 @@ import io.lumeo.service.pool.PoolService;
 import io.lumeo.storage.SpaceUsageExplanation;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.IoLimitTags;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -101,7 +102,8 @@ public record VolumeService(ServiceContext context) {
         });
   }
 
-  /// Changes the tags, the quota or the driver's options. At least one must be given.
+  /// Changes the tags, the quota, the I/O limits or the driver's options. At least one must be
+  /// given.
   ///
   /// @param quotaBytes 0 for no limit
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
@@ -111,9 +113,10 @@ public record VolumeService(ServiceContext context) {
       VolumeLookup ref,
       @Nullable TagEdit tags,
       @Nullable Long quotaBytes,
+      IoLimitEdit ioLimits,
       SortedMap<String, String> options)
       throws StorageSystemException, IOException {
-    return change(ref, (_, volume) -> propertyChanges(volume, tags, quotaBytes, options));
+    return change(ref, (_, volume) -> propertyChanges(volume, tags, quotaBytes, ioLimits, options));
   }
 
   /// Resizes a volume, or the store of a classic snapshot that is referred to as a snapshot.
@@ -207,7 +210,9 @@ public record VolumeService(ServiceContext context) {
       Volume volume,
       @Nullable TagEdit tags,
       @Nullable Long quotaBytes,
-      SortedMap<String, String> options) {
+      IoLimitEdit ioLimits,
+      SortedMap<String, String> options)
+      throws StorageSystemException {
     var changes = new ArrayList<Change>();
     if (!options.isEmpty()) {
       changes.add(new Change.SetVolumeOptions(volume.uuid(), options));
@@ -223,6 +228,21 @@ public record VolumeService(ServiceContext context) {
       changes.add(tagging);
       after.removeAll(tagging.remove());
       after.addAll(tagging.add());
+    }
+    if (!ioLimits.isEmpty()) {
+      var limits =
+          ioLimits.applyTo(
+              IoLimitTags.parse(volume.tags()), volume.capabilities(), describe(volume));
+      var added = IoLimitTags.of(limits);
+      var removed = new TreeSet<>(volume.tags());
+      removed.removeIf(tag -> !IoLimitTags.isLimit(tag) || added.contains(tag));
+      changes.add(new Change.SetTags(volume.uuid(), added, removed));
+      return ChangeSet.of(changes)
+          .withSummary(
+              describe(volume)
+                  + (limits.isLimited()
+                      ? " is limited to " + IoLimitTags.describe(limits)
+                      : " has no I/O limits"));
     }
     if (!options.isEmpty()) {
       return ChangeSet.of(changes);

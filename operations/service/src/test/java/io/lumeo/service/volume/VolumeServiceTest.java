@@ -48,7 +48,12 @@ class VolumeServiceTest extends ServiceFixture {
     var ref = VolumeLookup.snapshot(at("db@monday"));
     for (var tag : List.of("old", "new")) {
       new VolumeService(context)
-          .set(ref, new TagEdit(List.of(tag), List.of(), List.of()), null, new TreeMap<>());
+          .set(
+              ref,
+              new TagEdit(List.of(tag), List.of(), List.of()),
+              null,
+              IoLimitEdit.NONE,
+              new TreeMap<>());
     }
     assertThat(ref.resolve(names("a")).tags())
         .contains("new", VolumeTags.hold("anna"))

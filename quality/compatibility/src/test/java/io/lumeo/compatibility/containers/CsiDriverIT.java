@@ -196,6 +196,19 @@ class CsiDriverIT {
   }
 
   @Test
+  void storageClassSetsIoLimits() {
+    csi.create(
+        request("limited", 16)
+            .putParameters("max-iops", "500")
+            .putParameters("max-bandwidth", "50Mi"));
+    assertThat(server.run("volume", "show", "limited").stdout())
+        .contains("limited to 500 IOPS and 50 MiB/s");
+    assertFails(
+        Code.INVALID_ARGUMENT,
+        () -> csi.create(request("bad", 16).putParameters("max-iops", "many")));
+  }
+
+  @Test
   void volumeOfAnotherOwnerIsNeitherAdoptedNorDeleted() {
     var shown = server.run("volume", "show", "vol0", "--output", "json").expectSuccess().stdout();
     var uuid = shown.replaceFirst("(?s).*?\"uuid\" ?: ?\"([^\"]+)\".*", "$1");

@@ -100,7 +100,8 @@ class DockerPluginIT {
     server.run("snapshot", "create", "db", "monday").expectSuccess();
     shell("db", "echo tuesday >/data/day");
 
-    create("test", "size=1G", "from=db@monday").expectSuccess();
+    create("test", "size=1G", "from=db@monday", "max-bandwidth=1G").expectSuccess();
+    assertThat(server.run("volume", "show", "test").stdout()).contains("limited to 1 GiB/s");
 
     assertThat(
             shell("test", "cat /data/day; dd if=/dev/zero of=/data/large bs=1M seek=900 count=1"))
@@ -184,6 +185,8 @@ class DockerPluginIT {
         .contains("invalid option 'size'", "unknown unit");
     assertThat(create("bad", "from=nothing").stderr()).contains("nothing does not exist");
     assertThat(create("bad", "from=vol0", "size=1M").stderr()).contains("omit 'size'");
+    assertThat(create("bad", "max-bandwidth=fast").stderr())
+        .contains("invalid option 'max-bandwidth'");
     assertThat(create("bad", "fs=ntfs").stderr()).contains("use ext4 or xfs");
     assertThat(create("bad", "tpyo=1").stderr()).contains("tpyo");
     assertThat(create("vol0").stderr()).contains("already exists");

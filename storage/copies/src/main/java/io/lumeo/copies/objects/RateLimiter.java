@@ -1,16 +1,18 @@
 package io.lumeo.copies.objects;
 
+import io.lumeo.block.TokenBucket;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageSystemException.InvalidArgument;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
+import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
-/// Limits the total rate at which several streams are read. Thread-safe.
+/// Makes the threads of a backup or scrub wait for one [TokenBucket]. Thread-safe.
 public final class RateLimiter {
   /// The lowest limit. Slower uploads would run into request timeouts.
   public static final long MIN_BYTES_PER_SECOND = 256 << 10;
@@ -20,18 +22,16 @@ public final class RateLimiter {
   private static final int STEP_BYTES = 64 << 10;
 
   /// The time that a late reader may make up for.
-  private static final long BURST_NANOS = 100_000_000;
+  private static final Duration BURST = Duration.ofMillis(100);
 
-  private final long bytesPerSecond;
+  private final TokenBucket bucket;
   private final LongSupplier nanos;
   private final LongConsumer park;
-  private long dueNanos;
 
   RateLimiter(long bytesPerSecond, LongSupplier nanos, LongConsumer park) {
-    this.bytesPerSecond = bytesPerSecond;
+    this.bucket = new TokenBucket(bytesPerSecond, BURST, nanos.getAsLong());
     this.nanos = nanos;
     this.park = park;
-    dueNanos = nanos.getAsLong();
   }
 
   /// A limiter that never waits.
@@ -53,20 +53,21 @@ public final class RateLimiter {
 
   /// The bytes that may pass in one second.
   public long bytesPerSecond() {
-    return bytesPerSecond;
+    return bucket.ratePerSecond();
   }
 
   /// Waits until this many bytes may pass.
   ///
   /// @throws InterruptedIOException if the thread is interrupted
   public void acquire(int bytes) throws InterruptedIOException {
-    await(reserve(bytes));
+    long now = nanos.getAsLong();
+    await(now + bucket.reserve(bytes, now));
   }
 
   /// How many uploads may share this rate. If more did, none would complete for a long time, and an
   /// interruption would lose them all.
   int parallelUploads() {
-    return Math.clamp(bytesPerSecond / BYTES_PER_SECOND_OF_AN_UPLOAD, 1, MAX_PARALLEL_UPLOADS);
+    return Math.clamp(bytesPerSecond() / BYTES_PER_SECOND_OF_AN_UPLOAD, 1, MAX_PARALLEL_UPLOADS);
   }
 
   /// Returns a stream whose bulk reads wait for their turn.
@@ -79,13 +80,6 @@ public final class RateLimiter {
         return count;
       }
     };
-  }
-
-  private synchronized long reserve(int bytes) {
-    long now = nanos.getAsLong();
-    dueNanos =
-        now + Math.max(dueNanos - now, -BURST_NANOS) + bytes * 1_000_000_000L / bytesPerSecond;
-    return dueNanos;
   }
 
   private void await(long deadline) throws InterruptedIOException {

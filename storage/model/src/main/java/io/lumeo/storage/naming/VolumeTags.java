@@ -305,10 +305,13 @@ public final class VolumeTags {
     return TAKEN_FOR + Sha256.hex(destination + " " + name).substring(0, 16);
   }
 
-  /// Whether a user has set the tag: it is not internal, or it is a local grant. A client's grant
-  /// is excluded, because restoring a backup must not undo the revocation of a certificate.
+  /// Whether a user has set the tag: it is not internal, or it is a limit or a local grant. A
+  /// client's grant is excluded, because restoring a backup must not undo the revocation of a
+  /// certificate.
   public static boolean isSetByUser(String tag) {
-    return !isInternal(tag) || VolumeGrant.parse(tag).filter(it -> it.key() == null).isPresent();
+    return !isInternal(tag)
+        || IoLimitTags.isLimit(tag)
+        || VolumeGrant.parse(tag).filter(it -> it.key() == null).isPresent();
   }
 
   /// The tag of the temporary volume of a restore drill.
@@ -520,6 +523,10 @@ public final class VolumeTags {
     }
     valueOf(POLICY, tags).ifPresent(policy -> shown.add("policy " + policy));
     shown.addAll(holds);
+    var limits = IoLimitTags.parse(tags);
+    if (limits.isLimited()) {
+      shown.add("limited to " + IoLimitTags.describe(limits));
+    }
     if (tags.contains(CRASH_CONSISTENT)) {
       shown.add("crash-consistent");
     }

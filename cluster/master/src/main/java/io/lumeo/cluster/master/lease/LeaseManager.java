@@ -19,6 +19,7 @@ import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.VolumeLease;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.naming.IoLimitTags;
 import io.lumeo.storage.naming.VolumeTags;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -368,6 +369,7 @@ public final class LeaseManager {
   private MasterRequest.VolumeAttachment attachment(
       VolumeLease lease, @Nullable String holderAddress) {
     var volume = state.volume(lease.volume()).orElseThrow();
+    var limits = IoLimitTags.parse(volume.tags());
     return new MasterRequest.VolumeAttachment(
         lease,
         volume.name(),
@@ -375,7 +377,8 @@ public final class LeaseManager {
         volume.snapshot(),
         volume.options().pinned(),
         state.branch(volume.uuid()),
-        holderAddress);
+        holderAddress,
+        limits.isLimited() && !volume.snapshot() ? limits : null);
   }
 
   private static <T> CompletableFuture<T> leaseLost() {

@@ -1,0 +1,130 @@
+package io.lumeo.nbd.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.block.IoLimits;
+import io.lumeo.block.MemoryDevice;
+import io.lumeo.block.WriteZeroesMode;
+import io.lumeo.nbd.NbdLimits;
+import io.lumeo.nbd.NbdServerStatistics;
+import io.lumeo.nbd.RawNbdClient;
+import io.lumeo.nbd.client.NbdClient;
+import io.lumeo.nbd.protocol.NbdCommand;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class IoThrottleTest {
+  private static final long SECOND = 1_000_000_000;
+
+  /// A request of 4 KiB waits for more than an hour.
+  private static final IoLimits CRAWL = new IoLimits(0, 1);
+
+  private NbdServerFixture fixture;
+
+  @BeforeEach
+  void start() throws IOException {
+    fixture =
+        NbdServerFixture.of(
+            new MemoryDevice(NbdServerFixture.SIZE),
+            NbdLimits.DEFAULT.withStall(Duration.ofDays(1)));
+    fixture.exports.limit("disk", CRAWL);
+  }
+
+  @AfterEach
+  void stop() {
+    fixture.close();
+  }
+
+  @Test
+  void stricterLimitDecidesAndReconnectingEarnsNoBurst() {
+    var throttle = new IoThrottle(() -> 0);
+    var limits = new IoLimits(2, 1000);
+    assertThat(throttle.reserve("a", limits, 0)).isZero();
+    assertThat(throttle.reserve("a", limits, 0)).isZero();
+    throttle.removeIdle();
+    assertThat(throttle.reserve("a", limits, 0)).isEqualTo(SECOND / 2);
+    assertThat(throttle.reserve("a", limits, 6000)).isEqualTo(5 * SECOND);
+    assertThat(throttle.reserve("b", limits, 1000)).isZero();
+  }
+
+  @Test
+  void connectionsShareTheLimitUnderAnyName() throws IOException {
+    try (var first = fixture.simple();
+        var second = RawNbdClient.simple(fixture.address(), "reconnect/disk")) {
+      first.request(NbdCommand.READ, 0, 1, 0, 4096);
+      awaitThrottled();
+      // Alone, this byte would be within the burst.
+      second.request(NbdCommand.READ, 0, 2, 0, 1);
+      fixture.await(_ ->
+          Thread.getAllStackTraces().keySet().stream()
+                  .filter(thread -> LockSupport.getBlocker(thread) instanceof IoThrottle)
+                  .count()
+              == 2);
+
+      fixture.advanceClock(Duration.ofSeconds(4096));
+      assertThat(first.simpleReply().error()).isZero();
+      assertThat(second.simpleReply().error()).isZero();
+    }
+  }
+
+  @Test
+  void waitingRequestDelaysNoFlushOrOtherVolumeAndEndsWithTheLimit() throws IOException {
+    fixture.exports.with("other", new MemoryDevice(4096));
+    try (var client = fixture.simple();
+        var flusher = NbdClient.connect(fixture.address(), "disk");
+        var other = NbdClient.connect(fixture.address(), "other")) {
+      client.write(0, 1, 0, new byte[4096]);
+      awaitThrottled();
+      flusher.flush();
+      other.write(0, MemorySegment.ofArray(new byte[4096]));
+      assertThat(writes()).isZero();
+
+      fixture.exports.limit("disk", IoLimits.NONE);
+      assertThat(client.simpleReply()).isEqualTo(new RawNbdClient.SimpleReply(0, 1));
+    }
+  }
+
+  @Test
+  void largeTrimUsesNoBandwidth() throws IOException {
+    try (var client = NbdClient.connect(fixture.address(), "disk")) {
+      client.discard(0, NbdServerFixture.SIZE);
+      client.writeZeroes(0, NbdServerFixture.SIZE, WriteZeroesMode.MAY_PUNCH);
+    }
+    assertThat(throttledNanos(fixture.server.statistics())).isZero();
+  }
+
+  @Test
+  void restartLeavesAWaitingWriteToBeSentAgain() throws IOException {
+    try (var client = fixture.simple()) {
+      client.write(0, 1, 0, new byte[4096]);
+      awaitThrottled();
+      fixture.server.closeForRestart();
+      client.assertDisconnected();
+    }
+    assertThat(writes()).isZero();
+  }
+
+  private void awaitThrottled() {
+    fixture.await(now -> now.exports().containsKey("disk") && throttledNanos(now) > 0);
+  }
+
+  private long writes() {
+    return fixture
+        .server
+        .statistics()
+        .exports()
+        .get("disk")
+        .commands()
+        .get(NbdCommand.WRITE)
+        .requests();
+  }
+
+  private static long throttledNanos(NbdServerStatistics statistics) {
+    return statistics.exports().get("disk").throttledNanos();
+  }
+}
