@@ -49,6 +49,8 @@ public final class BenchmarkMain {
   private static final List<Chapter> CHAPTERS =
       List.of(
           new Chapter("Over NBD, compared with peers", List.of("peers")),
+          new Chapter("NBD over TLS, compared with peers", List.of("tls")),
+          new Chapter("I/O limits", List.of("limits")),
           new Chapter("Flushed writes", List.of("flushes")),
           new Chapter("A mounted volume", List.of("mounted")),
           new Chapter("A datanode's store", List.of("store")),
@@ -153,6 +155,8 @@ public final class BenchmarkMain {
     return switch (name) {
       case "page" -> List.of(); // measures nothing, so that only the page is rendered again
       case "peers" -> new NbdServerBenchmark(lumeo, scratch).run();
+      case "tls" -> NbdTlsBenchmark.run(lumeo, scratch);
+      case "limits" -> IoLimitBenchmark.run(lumeo, scratch);
       case "flushes" -> FlushBenchmark.run(lumeo, scratch);
       case "mounted" -> MountedVolumeBenchmark.run(root, scratch);
       case "store" -> StoreBenchmark.run(scratch);
@@ -179,7 +183,7 @@ public final class BenchmarkMain {
       case "transfer" -> SnapshotTransferBenchmark.run(scratch);
       default ->
           throw new IllegalArgumentException(
-              ("no part '%s'; there are peers, flushes, mounted, store, erasure, reads, trees, snapshots, open, process, metadata, server, scale,"
+              ("no part '%s'; there are peers, tls, limits, flushes, mounted, store, erasure, reads, trees, snapshots, open, process, metadata, server, scale,"
                       + " cluster with its parts cluster-volumes, cluster-operations, cluster-s3,"
                       + " cluster-overload, cluster-fairness, cluster-files and cluster-listing, and"
                       + " hosts with its parts digest, doctor, agent, ssh, transfer")

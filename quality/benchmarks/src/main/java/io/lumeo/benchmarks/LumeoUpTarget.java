@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// `lumeo up`, as a user starts it, with its defaults.
@@ -23,14 +23,17 @@ final class LumeoUpTarget implements BenchmarkTarget {
   }
 
   /// Serves the pool in `directory`, creating it if necessary.
-  static LumeoUpTarget start(Path command, Path directory)
+  static LumeoUpTarget start(Path command, Path directory, String... options)
       throws IOException, InterruptedException {
     Files.createDirectories(directory);
     var program =
         BenchmarkSubprocess.start(
             directory.resolve("server.json"),
             directory.resolveSibling(directory.getFileName() + ".log"),
-            List.of(command.toString(), "up", directory.toString(), "--rest", "0"));
+            Stream.concat(
+                    Stream.of(command.toString(), "up", directory.toString(), "--rest", "0"),
+                    Stream.of(options))
+                .toList());
     return new LumeoUpTarget(command, directory, program);
   }
 
@@ -79,7 +82,7 @@ final class LumeoUpTarget implements BenchmarkTarget {
     return volume + "-before";
   }
 
-  private String lumeo(String... arguments) throws IOException, InterruptedException {
+  String lumeo(String... arguments) throws IOException, InterruptedException {
     var commandLine = new String[arguments.length + 2];
     commandLine[0] = command.toString();
     System.arraycopy(arguments, 0, commandLine, 1, arguments.length);

@@ -46,6 +46,11 @@ enum NbdWorkload {
   /// Runs the workload for `seconds`, or for first-write workloads until every block is written
   /// once. Returns requests per second.
   double run(String uri, long sizeBytes, int seconds) throws IOException, InterruptedException {
+    return FioProcess.requestsPerSecond(options(uri, sizeBytes, seconds));
+  }
+
+  /// Returns the options of fio for [#run].
+  List<String> options(String uri, long sizeBytes, int seconds) {
     var options =
         new ArrayList<>(
             List.of(
@@ -60,6 +65,6 @@ enum NbdWorkload {
     if (ground == InitialState.MAPPED) {
       options.add("--time_based");
     }
-    return FioProcess.requestsPerSecond(options);
+    return options;
   }
 }
