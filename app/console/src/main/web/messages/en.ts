@@ -344,6 +344,8 @@ export const en = {
     fill: 'Full',
     freed: 'Would free',
     lastBackup: 'Last backup',
+    attachedBy: 'Attached by',
+    forceDetach: 'Force detach',
     noBackup: 'No backup',
     freedAbout: 'Deleting frees only what no other volume or snapshot shares.',
     wouldFree: (size: string): string => `Deleting it permanently would free ${size}.`,

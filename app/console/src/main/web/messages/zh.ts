@@ -341,6 +341,8 @@ export const zh: Messages = {
     fill: '使用率',
     freed: '可释放',
     lastBackup: '最近备份',
+    attachedBy: '挂载方',
+    forceDetach: '强制分离',
     noBackup: '没有备份',
     freedAbout: '删除只会释放未与其他卷或快照共享的部分。',
     wouldFree: (size) => `彻底删除后可释放 ${size}。`,

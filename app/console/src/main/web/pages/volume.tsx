@@ -77,6 +77,7 @@ function Actions({ volume, all }: Of & { all: Located<Volume>[] }) {
       {capabilities.includes('clone') && <Opener label={t.changes.clone} dialog={(onClose) => <Clone volume={volume} onClose={onClose} />} />}
       {canGrow(volume) && <Opener label={t.actions.grow} dialog={(onClose) => <GrowVolume volume={volume} onClose={onClose} />} />}
       {capabilities.includes('trim') && simple('trim', t.actions.trim)}
+      {volume.attachedBy.length > 0 && simple('detach', t.volumes.forceDetach)}
       {!isSnapshot && isUnlocked !== null && (isUnlocked ? simple('lock', t.changes.lock) : simple('unlock', t.changes.unlock))}
       {!isSnapshot && declared.length > 0 && (
         <Opener label={t.changes.replicas} dialog={(onClose) => <SetReplicas volume={volume} declared={declared} onClose={onClose} />} />
@@ -245,6 +246,7 @@ function Properties({ volume }: Of) {
             {[volume.isUnlocked !== false && volume.fileSystem, volume.mountPoint, encryption].filter(Boolean).join(' · ')}
           </Fact>
         )}
+        {volume.attachedBy.length > 0 && <Fact name={t.volumes.attachedBy}>{volume.attachedBy.join(', ')}</Fact>}
         {volume.quotaBytes !== null && <Fact name={t.volumes.quota}>{bytes(volume.quotaBytes)}</Fact>}
         {limits && <Fact name={t.ioLimits.title}>{limits}</Fact>}
         <Fact name={t.created}>

@@ -3,6 +3,7 @@ package io.lumeo.server;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.IoLimits;
 import io.lumeo.block.StorageException;
+import io.lumeo.nbd.NbdAttachmentStore;
 import io.lumeo.nbd.NbdContentId;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportInfo;
@@ -11,9 +12,11 @@ import io.lumeo.nbd.NbdGrant;
 import io.lumeo.nbd.NbdMetadataContext;
 import io.lumeo.pools.NbdExportController;
 import io.lumeo.pools.PoolHandle;
+import io.lumeo.pools.PoolTagUpdater;
 import io.lumeo.server.cluster.ChangedBlocksMetadataContext;
 import io.lumeo.service.client.ReconnectingClientMarker;
 import io.lumeo.storage.naming.IoLimitTags;
+import io.lumeo.storage.naming.RemoteAttachmentTags;
 import io.lumeo.storage.naming.VolumeGrant;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
@@ -330,7 +333,22 @@ public final class PoolNbdExports implements NbdExportProvider {
       String description,
       @Nullable NbdGrant grant,
       Optional<NbdContentId> contentId)
-      implements NbdExport {
+      implements NbdExport, NbdAttachmentStore {
+    @Override
+    public NbdAttachmentStore attachmentStore() {
+      return this;
+    }
+
+    @Override
+    public List<String> attachments() throws IOException {
+      return RemoteAttachmentTags.valuesIn(owner.volumes.get(id).tags());
+    }
+
+    @Override
+    public void update(List<String> added, List<String> removed) throws IOException {
+      new PoolTagUpdater(owner.volumes, id).updateAttachments(added, removed);
+    }
+
     @Override
     public boolean readOnly() {
       return device.isReadOnly() || (grant != null && grant.readOnly());

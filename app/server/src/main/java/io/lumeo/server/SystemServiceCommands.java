@@ -4,6 +4,7 @@ import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.PoolLocationOptions;
 import io.lumeo.service.local.PoolDirectoryLocator;
 import io.lumeo.service.local.ProcessEnvironment;
+import io.lumeo.service.mount.RemoteAttachmentMonitor;
 import io.lumeo.service.mount.ShutdownUnmounter;
 import io.lumeo.service.pool.PoolUnitService;
 import java.io.IOException;
@@ -60,6 +61,14 @@ final class SystemServiceCommands {
     if (!ShutdownUnmounter.run(console::warn)) {
       console.print("the machine is not shutting down, so the volumes stay attached\n");
     }
+  }
+
+  @Command(
+      name = "monitor",
+      description = "Monitor a volume of another machine; 'volume mount' starts this.")
+  void monitor(@Parameters(paramLabel = "ID", description = "The ID of the attachment.") String id)
+      throws IOException {
+    RemoteAttachmentMonitor.run(id);
   }
 
   private Path orDefault(@Nullable Path directory) throws IOException {

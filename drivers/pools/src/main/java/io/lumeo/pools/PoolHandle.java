@@ -282,10 +282,11 @@ public class PoolHandle implements Closeable {
   ///
   /// @throws StorageException.Busy if this moves a volume with clients to the trash
   public void relabel(ThinVolume volume, String name, Set<String> tags) throws IOException {
+    var updater = new PoolTagUpdater(volumes, volume.id());
     if (VolumeTags.isInTrash(tags) && !VolumeTags.isInTrash(volume.tags())) {
-      exportController.runExclusively(volume, () -> volumes.relabel(volume.id(), name, tags));
+      exportController.runExclusively(volume, () -> updater.relabel(volume.tags(), name, tags));
     } else {
-      volumes.relabel(volume.id(), name, tags);
+      updater.relabel(volume.tags(), name, tags);
       exportController.onTagsChanged();
     }
   }

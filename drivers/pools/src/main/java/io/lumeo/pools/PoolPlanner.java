@@ -62,6 +62,7 @@ final class PoolPlanner {
     }
     VolumeOption.checkNone(change);
     builder.checkContent(change);
+    builder.checkNotAttached(change);
     var trash = new TrashPlanner<>(builder);
     return switch (change) {
       case CreateVolume c -> createVolume(c);

@@ -2,6 +2,7 @@ package io.lumeo.pools;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.storage.naming.NbdExportNameResolver;
+import io.lumeo.storage.naming.RemoteAttachmentTags;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.thin.ThinDeviceDetails;
@@ -185,7 +186,8 @@ record PoolState(
   }
 
   List<String> clients(ThinVolume volume) {
-    return clients.getOrDefault(volume.name(), List.of());
+    var connected = clients.getOrDefault(volume.name(), List.of());
+    return connected.isEmpty() ? RemoteAttachmentTags.ownersIn(volume.tags()) : connected;
   }
 
   /// Returns the UUID of a volume's origin, or null if there is none or it is unknown. The origin

@@ -60,6 +60,11 @@ public interface NbdExport extends Closeable {
   /// must not be replaced while it is disconnected.
   default void expectUncheckedReconnection() {}
 
+  /// Null if the server need not restrict the export to one writer.
+  default @Nullable NbdAttachmentStore attachmentStore() {
+    return null;
+  }
+
   /// Releases this connection's hold. The device is closed only if nothing else needs it.
   @Override
   void close() throws IOException;

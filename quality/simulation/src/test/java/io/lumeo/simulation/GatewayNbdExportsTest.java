@@ -33,6 +33,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -60,7 +61,10 @@ class GatewayNbdExportsTest {
     for (var name : List.of("gateway-1", "gateway-2")) {
       var address = UnixDomainSocketAddress.of(directory.resolve(name));
       servers.add(
-          NbdServer.builder(new GatewayNbdExports(cluster.gateway(name))).listen(address).start());
+          NbdServer.builder(new GatewayNbdExports(cluster.gateway(name)))
+              .writerGrace(Duration.ofMillis(100))
+              .listen(address)
+              .start());
       addresses.add(address);
     }
   }
@@ -68,6 +72,49 @@ class GatewayNbdExportsTest {
   @AfterEach
   void stop() throws Exception {
     beside(() -> servers.forEach(NbdServer::close));
+  }
+
+  @Test
+  void idleMountIsNotTakenForTheSourceOfAMigration() throws Exception {
+    beside(() -> {
+      try (var mount = NbdClient.connect(addresses.getFirst(), "exclusive/1/data");
+          var guest = NbdClient.connect(addresses.getLast(), "reconnect/data")) {
+        assertThatThrownBy(() -> write(guest, 0, BLOCK, 2))
+            .hasMessageContaining("attached on another host");
+        write(mount, 0, BLOCK, 1);
+      }
+    });
+  }
+
+  @Test
+  void remoteAttachmentHoldsAtEveryGatewayUntilItIsTakenOver() throws Exception {
+    var one = "/1:m:rw:one/reconnect/data";
+    var two = "/2:n:rw:two/reconnect/data";
+    beside(() -> {
+      NbdClient.connect(addresses.getFirst(), "attach" + one).close();
+      try (var guest = NbdClient.connect(addresses.getLast(), "reconnect/data")) {
+        assertThatThrownBy(() -> write(guest, 0, BLOCK, 9))
+            .hasMessageContaining("attached by local@one");
+      }
+      try (var first = NbdClient.connect(addresses.getFirst(), "attached" + one)) {
+        write(first, 0, BLOCK, 1);
+        assertThatThrownBy(() -> NbdClient.connect(addresses.getLast(), "attach" + two))
+            .hasMessageContaining("attached by local@one");
+
+        // The server's threads need real time, in which a simulated deadline may pass.
+        Awaitility.await()
+            .atMost(TestTimeouts.HANG)
+            .ignoreExceptions()
+            .untilAsserted(() -> NbdClient.connect(addresses.getLast(), "take-over" + two).close());
+        assertThatThrownBy(() -> write(first, 0, BLOCK, 9)).isInstanceOf(IOException.class);
+      }
+      try (var second = NbdClient.connect(addresses.getLast(), "attached" + two);
+          var returned = NbdClient.connect(addresses.getFirst(), "attached" + one)) {
+        assertThatThrownBy(() -> write(returned, 0, BLOCK, 9)).hasMessageContaining("taken over");
+        assertThat(read(second, 0, BLOCK)).isEqualTo(filled(BLOCK, 1));
+        write(second, 0, BLOCK, 2);
+      }
+    });
   }
 
   @Test

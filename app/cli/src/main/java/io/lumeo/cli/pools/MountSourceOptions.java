@@ -1,11 +1,16 @@
 package io.lumeo.cli.pools;
 
 import io.lumeo.cli.CliConfigurationOptions;
+import io.lumeo.service.local.LocalServiceContext;
+import io.lumeo.service.mount.MountService;
+import io.lumeo.service.mount.RemoteVolume;
 import io.lumeo.storage.naming.StorageAddress;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.TypeConversionException;
 
 /// The address that `volume mount` and `volume attach` take.
 final class MountSourceOptions {
@@ -13,10 +18,40 @@ final class MountSourceOptions {
   @Parameters(
       index = "0",
       paramLabel = "NAME",
+      converter = AddressConverter.class,
       description =
-          "The volume or snapshot: [SYSTEM:]VOLUME[@SNAPSHOT]. SYSTEM is a directory, or a configured pool or cluster.")
+          "The volume or snapshot: [SYSTEM:]VOLUME[@SNAPSHOT]. SYSTEM is a directory, or a configured pool or cluster. Or nbds://HOST[:PORT]/VOLUME.")
   StorageAddress address = new StorageAddress("", "");
 
   @Option(names = "--config", paramLabel = "FILE", description = CliConfigurationOptions.FILE)
   @Nullable Path configuration;
+
+  @Option(
+      names = "--credentials",
+      paramLabel = "DIR",
+      description = "The certificates for an nbds:// address, from 'lumeo volume grant'.")
+  private @Nullable Path credentials;
+
+  @Option(
+      names = "--take-over",
+      description = "Take an nbds:// volume from a machine that is down; its I/O then fails.")
+  private boolean takeOver;
+
+  MountService service(LocalServiceContext context) {
+    return new MountService(context, credentials, takeOver);
+  }
+
+  /// Also accepts the address of a [RemoteVolume].
+  static final class AddressConverter implements ITypeConverter<StorageAddress> {
+    @Override
+    public StorageAddress convert(String text) {
+      try {
+        return RemoteVolume.isAddress(text)
+            ? new StorageAddress("", text)
+            : StorageAddress.parse(text);
+      } catch (IllegalArgumentException e) {
+        throw new TypeConversionException(e.getMessage());
+      }
+    }
+  }
 }

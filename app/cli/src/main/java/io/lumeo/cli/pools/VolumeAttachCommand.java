@@ -2,7 +2,6 @@ package io.lumeo.cli.pools;
 
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.service.mount.MountService;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.concurrent.Callable;
@@ -39,7 +38,7 @@ final class VolumeAttachCommand implements Callable<Integer> {
     var context =
         session.context(
             change.selector(address.configuration), change.output, change.dryRun, change.yes);
-    var attached = new MountService(context).attach(address.address, readOnly);
+    var attached = address.service(context).attach(address.address, readOnly);
     var printer = change.output.to(session.console());
     if (attached.mount() == null) {
       return printer.dryRun("attach '%s'".formatted(attached.name()));

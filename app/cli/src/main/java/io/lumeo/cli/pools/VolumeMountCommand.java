@@ -102,7 +102,7 @@ final class VolumeMountCommand implements Callable<Integer> {
       flags.add("dev");
     }
     var options = new MountService.MountOptions(mountPoint, fileSystem, flags, persistent, timeout);
-    var mounted = new MountService(context).mount(address.address, options);
+    var mounted = address.service(context).mount(address.address, options);
     var name = mounted.name();
     var printer = change.output.to(session.console());
     if (mounted.mount() == null) {

@@ -36,7 +36,8 @@ final class VolumeUmountCommand implements Callable<Integer> {
 
   @Option(
       names = "--force",
-      description = "Discard unwritten data if the volume's server is not running.")
+      description =
+          "Discard unwritten data if the server is down, or release the volume from other machines.")
   private boolean force;
 
   VolumeUmountCommand(CliSession session) {

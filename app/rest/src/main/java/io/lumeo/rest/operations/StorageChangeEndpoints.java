@@ -96,6 +96,11 @@ record StorageChangeEndpoints(StorageSystemRegistry systems) implements Endpoint
             (context, call) -> new VolumeService(context).trim(ref(call))),
         change(
             "POST",
+            VOLUME + "/detach",
+            "takes a volume from the other machines that have attached it",
+            (context, call) -> new VolumeService(context).detachRemote(ref(call))),
+        change(
+            "POST",
             VOLUME + "/unlock",
             "unlocks an encrypted volume",
             (context, call) -> new VolumeService(context).unlock(ref(call), null)),

@@ -15,6 +15,7 @@ import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.RemedyCommandTarget;
 import io.lumeo.storage.naming.IoLimitTags;
+import io.lumeo.storage.naming.RemoteAttachmentTags;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
@@ -46,6 +47,7 @@ import org.jspecify.annotations.Nullable;
 /// @param isCreatedByPolicy whether a policy created it
 /// @param policy that policy's ID, or null
 /// @param holders the names of its holds
+/// @param attachedBy the other machines that have attached it, as `CLIENT@HOST`
 /// @param isIncompleteCopy whether it is a copy that can only be resumed or deleted
 /// @param isDivergedCopy whether it is a copy that differs from its source
 /// @param backedUpAt the time of the snapshot in its last good backup; null if it has none
@@ -84,6 +86,7 @@ public record VolumeView(
     boolean isCreatedByPolicy,
     @Nullable String policy,
     List<String> holders,
+    List<String> attachedBy,
     boolean isOpen,
     boolean isReadOnly,
     boolean isIncompleteCopy,
@@ -170,6 +173,7 @@ public record VolumeView(
         policy != null,
         policy,
         facts == null ? List.of() : List.copyOf(facts.holds()),
+        RemoteAttachmentTags.ownersIn(volume.tags()),
         volume.open(),
         volume.readOnly(),
         volume.isIncompleteCopy(),

@@ -13,9 +13,11 @@ import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
@@ -35,6 +37,10 @@ public final class AttachedVolume {
   private static final System.Logger LOG = System.getLogger(AttachedVolume.class.getName());
 
   private final GatewayContext context;
+
+  /// One message for each client that is mounted, and thus no source of a migration.
+  private final Queue<String> leaseKeepers = new ConcurrentLinkedQueue<>();
+
   private final GatewayLease lease;
   private final VolumeExtentMapCache table;
   private final SortedMap<Integer, ExtentWriter> writers = new TreeMap<>();
@@ -284,6 +290,10 @@ public final class AttachedVolume {
     if (isDetaching()) {
       return lease.released();
     }
+    var reason = leaseKeepers.peek();
+    if (reason != null) {
+      return ClusterException.failure(Code.BUSY, reason);
+    }
     if (changes != changesBefore || unflushed) {
       return ClusterException.failure(
           changes != changesBefore ? Code.REFUSED : Code.BUSY,
@@ -296,6 +306,12 @@ public final class AttachedVolume {
             "volume %s was handed over to a client of another gateway; reconnect".formatted(name));
     LOG.log(Level.INFO, "handing volume {0} over to another gateway", name);
     return drainAndRelease();
+  }
+
+  /// Refuses every handover until the result is run. Thread-safe.
+  Runnable keepLease(String reason) {
+    leaseKeepers.add(reason);
+    return () -> leaseKeepers.remove(reason);
   }
 
   private CompletableFuture<Ack> releaseLease() {

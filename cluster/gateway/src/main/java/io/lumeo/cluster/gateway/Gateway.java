@@ -343,7 +343,9 @@ public final class Gateway implements RpcHandler {
                             reply.sizeBytes(),
                             Objects.requireNonNullElse(reply.ioLimits(), IoLimits.NONE),
                             reply.branch(),
-                            address));
+                            address,
+                            new RemoteAttachmentCache(
+                                reply.remoteAttachments(), context.loop().nanos())));
               });
         });
   }

@@ -29,6 +29,7 @@ final class GatewayLease {
 
   private final GatewayContext context;
   private final VolumeLease first;
+  private final RemoteAttachmentCache attachments;
   private final Function<VolumeLease, MasterRequest.AcquireLease> resumption;
   private final CompletableFuture<ClusterException> ended = new CompletableFuture<>();
   private final CompletableFuture<Ack> released = new CompletableFuture<>();
@@ -50,11 +51,17 @@ final class GatewayLease {
     this.first = granted.lease();
     this.id = granted.lease();
     this.name = granted.name();
+    this.attachments =
+        new RemoteAttachmentCache(granted.remoteAttachments(), context.loop().nanos());
     this.validUntil = context.loop().nanos();
   }
 
   VolumeLease first() {
     return first;
+  }
+
+  RemoteAttachmentCache attachments() {
+    return attachments;
   }
 
   VolumeLease id() {
@@ -104,6 +111,7 @@ final class GatewayLease {
       return;
     }
     name = attachment.name();
+    attachments.onRenewed(attachment.remoteAttachments(), sentNanos, context.loop().nanos());
     long until = sentNanos + context.timings().lease().toNanos();
     validUntil = until - validUntil > 0 ? until : validUntil;
     if (isValid()) {

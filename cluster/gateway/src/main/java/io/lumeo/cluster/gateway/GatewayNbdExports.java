@@ -4,6 +4,7 @@ import io.lumeo.block.IoLimits;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
+import io.lumeo.nbd.NbdAttachmentStore;
 import io.lumeo.nbd.NbdContentId;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportInfo;
@@ -171,6 +172,11 @@ public final class GatewayNbdExports implements NbdExportProvider {
     @Override
     public IoLimits ioLimits() {
       return device.ioLimits();
+    }
+
+    @Override
+    public NbdAttachmentStore attachmentStore() {
+      return device.attachmentStore();
     }
 
     @Override

@@ -17,6 +17,9 @@ sealed interface LeaseLocation {
   /// Changes with every rollback; null if the masters do not report it.
   @Nullable Long branch();
 
+  /// The remote attachments, as last seen.
+  RemoteAttachmentCache attachments();
+
   /// This gateway. The receiver must detach the volume once.
   record Local(AttachedVolume volume) implements LeaseLocation {
     @Override
@@ -43,6 +46,11 @@ sealed interface LeaseLocation {
     public @Nullable Long branch() {
       return volume.branch();
     }
+
+    @Override
+    public RemoteAttachmentCache attachments() {
+      return volume.heldLease().attachments();
+    }
   }
 
   /// The gateway at `address`.
@@ -52,6 +60,7 @@ sealed interface LeaseLocation {
       long sizeBytes,
       IoLimits ioLimits,
       @Nullable Long branch,
-      String address)
+      String address,
+      RemoteAttachmentCache attachments)
       implements LeaseLocation {}
 }

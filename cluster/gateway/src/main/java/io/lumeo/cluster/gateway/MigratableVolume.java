@@ -10,12 +10,15 @@ import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.GatewayRequest;
+import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.nbd.NbdContentId;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.BitSet;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -144,6 +147,61 @@ public final class MigratableVolume {
             Code.INVALID,
             "cannot compare %s and %s: both must be snapshots; take a snapshot first"
                 .formatted(name(), base.name()));
+  }
+
+  /// The values of the volume's remote attachments, as last seen.
+  List<String> remoteAttachments() {
+    return location.attachments().values();
+  }
+
+  CompletableFuture<Ack> updateRemoteAttachments(List<String> added, List<String> removed) {
+    return context.onLoop(() -> {
+      var random = context.loop().random();
+      var id = new UUID(random.nextLong(), random.nextLong()).toString();
+      var lease =
+          location instanceof Local(var volume) ? volume.heldLease().id() : location.lease();
+      return context.then(
+          context.callMaster(new MasterRequest.UpdateRemoteAttachments(id, lease, added, removed)),
+          _ -> {
+            location.attachments().onUpdated(added, removed, context.loop().nanos());
+            return GatewayContext.done();
+          });
+    });
+  }
+
+  /// Makes a standby acquire the lease, as its first change would. Without `force`, it acquires
+  /// only a free lease, and otherwise fails with `BUSY`.
+  CompletableFuture<Ack> acquireLease(boolean force) {
+    return context.onLoop(() -> {
+      if (!isStandby()) {
+        return GatewayContext.done();
+      }
+      if (force) {
+        var result = new CompletableFuture<Ack>();
+        var request = new Request<>(true, _ -> GatewayContext.done(), this::requestHandover);
+        attempt(request, 0, context.attachDeadline(), result);
+        return result;
+      }
+      return context.then(
+          locator.get().thenApply(this::moveTo),
+          _ ->
+              location instanceof Remote holder
+                  ? ClusterException.failure(
+                      Code.BUSY,
+                      "volume %s is in use at the gateway on %s"
+                          .formatted(name(), holder.address()))
+                  : GatewayContext.done());
+    });
+  }
+
+  CompletableFuture<Boolean> hasLostLease() {
+    return context.onLoop(
+        () -> completedFuture(!(location instanceof Local(var volume)) || volume.isDetaching()));
+  }
+
+  /// As [AttachedVolume#keepLease].
+  Runnable keepLease(String reason) {
+    return location instanceof Local(var volume) ? volume.keepLease(reason) : () -> {};
   }
 
   CompletableFuture<Ack> closed() {

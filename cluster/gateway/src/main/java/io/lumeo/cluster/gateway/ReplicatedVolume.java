@@ -9,6 +9,7 @@ import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.nbd.NbdAttachmentStore;
 import io.lumeo.nbd.NbdContentId;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -30,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe; must not be called on the gateway's loop.
 public final class ReplicatedVolume implements BlockDevice {
+  private final GatewayAttachmentStore attachmentStore;
   private final MigratableVolume volume;
   private final ExtentGeometry geometry;
   private final Duration closeTimeout;
@@ -38,6 +40,7 @@ public final class ReplicatedVolume implements BlockDevice {
 
   ReplicatedVolume(MigratableVolume volume, ExtentGeometry geometry, ClusterTimeouts timings) {
     this.volume = volume;
+    this.attachmentStore = new GatewayAttachmentStore(volume);
     this.geometry = geometry;
     this.closeTimeout = timings.down();
   }
@@ -47,6 +50,10 @@ public final class ReplicatedVolume implements BlockDevice {
   ReplicatedVolume honoringAsyncWal() {
     honorsAsyncWal = true;
     return this;
+  }
+
+  NbdAttachmentStore attachmentStore() {
+    return attachmentStore;
   }
 
   Optional<NbdContentId> contentId() {
@@ -160,6 +167,7 @@ public final class ReplicatedVolume implements BlockDevice {
   @Override
   public void close() throws IOException {
     if (closed.compareAndSet(false, true)) {
+      attachmentStore.stopKeepingLease();
       GatewayFutures.await(
           volume
               .close()

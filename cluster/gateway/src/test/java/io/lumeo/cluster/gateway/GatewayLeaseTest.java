@@ -7,6 +7,7 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.VolumeLease;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class GatewayLeaseTest {
@@ -61,6 +62,6 @@ class GatewayLeaseTest {
 
   private static MasterRequest.VolumeAttachment grant(long epoch) {
     return new MasterRequest.VolumeAttachment(
-        new VolumeLease("v", epoch), "v", 4096, false, false, 0L, null, null);
+        new VolumeLease("v", epoch), "v", 4096, false, false, 0L, null, null, List.of());
   }
 }

@@ -102,6 +102,7 @@ public sealed interface MasterRequest<R extends Record> extends ClusterRequest<R
   /// @param branch changes with every rollback; null from a master of protocol 1.1
   /// @param holderAddress null if the lease is the receiver's, otherwise the address of its gateway
   /// @param ioLimits null if there are none
+  /// @param remoteAttachments the values of its [io.lumeo.storage.naming.RemoteAttachmentTags]
   record VolumeAttachment(
       VolumeLease lease,
       String name,
@@ -110,7 +111,16 @@ public sealed interface MasterRequest<R extends Record> extends ClusterRequest<R
       boolean pinned,
       @Nullable Long branch,
       @Nullable String holderAddress,
-      @Nullable IoLimits ioLimits) {}
+      @Nullable IoLimits ioLimits,
+      List<String> remoteAttachments) {}
+
+  /// Changes [VolumeAttachment#remoteAttachments]. Additions need the current lease; a standby
+  /// passes that of the holder. Requires protocol 1.2.
+  ///
+  /// @param id a unique idempotency key
+  record UpdateRemoteAttachments(
+      String id, VolumeLease lease, List<String> added, List<String> removed)
+      implements MasterRequest<Ack> {}
 
   /// Releases a lease. Extents that are still open are recovered.
   record ReleaseLease(VolumeLease lease) implements MasterRequest<Ack> {}

@@ -18,6 +18,7 @@ import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.PoolRemedies;
 import io.lumeo.storage.naming.NbdExportNameResolver;
+import io.lumeo.storage.naming.RemoteAttachmentTags;
 import io.lumeo.storage.naming.SnapshotNamingRules;
 import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
@@ -126,7 +127,7 @@ record ClusterInventoryMapper(ClusterStatus status, @Nullable FailoverSocketLink
         VolumeTags.createdIn(volume.tags()).orElse(volume.createdAt()),
         volume.tags(),
         true,
-        volume.gateway() != null,
+        volume.gateway() != null || !RemoteAttachmentTags.valuesIn(volume.tags()).isEmpty(),
         volume.snapshot(),
         null,
         health(volume),

@@ -22,6 +22,7 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
 
   ClusterPlanBuilder plan(Change change) throws StorageSystemException {
     builder.checkContent(change);
+    builder.checkNotAttached(change);
     var creation = new ClusterVolumeCreationPlanner(pool, volumes, builder);
     var trash = new TrashPlanner<>(builder);
     return switch (change) {

@@ -161,6 +161,11 @@ public final class NbdClient implements BlockDevice {
         : Optional.of(channel.socket().getOption(ExtendedSocketOptions.SO_PEERCRED).user());
   }
 
+  /// The description of the export; may be empty.
+  public String description() {
+    return negotiated.description();
+  }
+
   /// The size at connection time.
   @Override
   public long sizeBytes() {

@@ -238,6 +238,8 @@ final class NbdClientHandshake {
         "the NBD server rejected export \"%s\": %s"
             .formatted(exportName, UTF_8.decode(reply.data.duplicate()));
     return switch (reply.type) {
+      case NbdProtocol.REP_ERR_POLICY ->
+          new NbdRefusalException(message, UTF_8.decode(reply.data.duplicate()).toString());
       case NbdProtocol.REP_ERR_UNKNOWN -> new StorageException.NotFound(message);
       case NbdProtocol.REP_ERR_UNSUP -> new StorageException.Unsupported(message);
       default -> new IOException(message);

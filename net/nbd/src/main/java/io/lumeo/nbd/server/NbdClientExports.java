@@ -5,6 +5,8 @@ import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.NbdExportPrefix;
 import io.lumeo.nbd.NbdExportProvider;
 import io.lumeo.nbd.NbdGrant;
+import io.lumeo.nbd.writer.InaccessibleExport;
+import io.lumeo.nbd.writer.NbdWriterSession;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.util.List;
@@ -21,6 +23,7 @@ final class NbdClientExports implements NbdExportProvider {
       Pattern.compile(NbdExportPrefix.GENERATION + "(\\d{1,18})/(.*)");
 
   private final NbdServer server;
+  private final NbdWriterSession writer;
 
   /// Null for a client that may use all exports.
   private volatile @Nullable RestrictedClient restricted;
@@ -36,6 +39,7 @@ final class NbdClientExports implements NbdExportProvider {
   /// @param otherUser null for a client that may use all exports
   NbdClientExports(NbdServer server, @Nullable UnixDomainPrincipal otherUser) {
     this.server = server;
+    this.writer = new NbdWriterSession(server.writers(), server.addresses());
     this.restricted = otherUser == null ? null : RestrictedClient.of(otherUser);
   }
 
@@ -55,6 +59,20 @@ final class NbdClientExports implements NbdExportProvider {
 
   @Override
   public NbdExport open(String name) throws IOException {
+    var previous = grant;
+    try {
+      return writer.open(name, this::openUnclaimed);
+    } catch (IOException e) {
+      grant = previous; // the negotiation keeps the previous export
+      throw e;
+    }
+  }
+
+  NbdWriterSession writer() {
+    return writer;
+  }
+
+  private NbdExport openUnclaimed(String name) throws IOException {
     trimZeroes = name.startsWith(NbdExportPrefix.TRIM_ZEROES);
     return openPrefixed(name.substring(trimZeroes ? NbdExportPrefix.TRIM_ZEROES.length() : 0));
   }
@@ -82,7 +100,7 @@ final class NbdClientExports implements NbdExportProvider {
   private NbdExport openPrefixed(String name) throws IOException {
     if (name.startsWith(NbdExportPrefix.IDENTIFY)) {
       return InaccessibleExport.replacing(
-          openPermitted(name.substring(NbdExportPrefix.IDENTIFY.length()), false));
+          openCurrent(name.substring(NbdExportPrefix.IDENTIFY.length())));
     }
     var pinned = PINNED.matcher(name);
     if (!pinned.matches()) {
@@ -132,6 +150,7 @@ final class NbdClientExports implements NbdExportProvider {
     var found = client.require(all.grants(), name);
     var export = all.openGranted(found, reconnects);
     grant = found;
+    writer.onGranted(found.grantee());
     server.grantEnforcer().start();
     return export;
   }

@@ -145,6 +145,7 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
           new NbdRequestProcessor(
               stream,
               session,
+              exports.writer().device(session.export()),
               exports.trimZeroes(),
               resources,
               counters,
@@ -167,6 +168,7 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
     var outcome = Outcome.FAILED_HANDSHAKE;
     try {
       configure();
+      exports.writer().onConnected(channel.getRemoteAddress(), this::closeChannel);
       var session =
           NbdServerHandshake.run(
               stream,
@@ -185,6 +187,7 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
       LOG.log(Level.ERROR, "Handshake failed", e);
     }
     closeChannel();
+    exports.writer().close();
     server.onConnectionClosed(this, outcome);
     return null;
   }
@@ -195,6 +198,10 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
     if (channel.getLocalAddress() instanceof InetSocketAddress) {
       channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
       channel.setOption(StandardSocketOptions.SO_KEEPALIVE, true);
+      // A dead client loses its connection, and thus its volume, after three minutes.
+      channel.setOption(ExtendedSocketOptions.TCP_KEEPIDLE, 30);
+      channel.setOption(ExtendedSocketOptions.TCP_KEEPINTERVAL, 15);
+      channel.setOption(ExtendedSocketOptions.TCP_KEEPCOUNT, 10);
     }
   }
 
@@ -215,6 +222,7 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
   private void end(NbdHandshakeResult session, NbdExportCounters counters) {
     closeChannel();
     client = null;
+    exports.writer().close();
     try {
       session.export().close();
     } catch (IOException e) {

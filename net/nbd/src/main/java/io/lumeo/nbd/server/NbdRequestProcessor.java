@@ -115,13 +115,14 @@ final class NbdRequestProcessor {
   NbdRequestProcessor(
       NbdChannel channel,
       NbdHandshakeResult session,
+      BlockDevice device,
       boolean trimZeroes,
       NbdServerContext resources,
       NbdExportCounters counters,
       Runnable onEnd) {
     this.session = session;
     this.trimZeroes = trimZeroes;
-    this.device = session.export().device();
+    this.device = device;
     this.volumeId =
         session.export().contentId().map(NbdContentId::uuid).orElse(session.exportName());
     this.validator = new NbdRequestValidator(session, resources.limits().payloadBytes());

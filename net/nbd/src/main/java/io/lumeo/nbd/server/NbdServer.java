@@ -7,6 +7,7 @@ import io.lumeo.nbd.NbdExportStatistics;
 import io.lumeo.nbd.NbdLimits;
 import io.lumeo.nbd.NbdServerStatistics;
 import io.lumeo.nbd.SocketAddressFormatter;
+import io.lumeo.nbd.writer.NbdWriterRegistry;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -49,6 +50,7 @@ public final class NbdServer implements Closeable {
 
   private final NbdExportProvider exports;
   private final NbdServerContext resources;
+  private final NbdWriterRegistry writers;
   private final List<NbdListener> listeners = new ArrayList<>();
   private final Map<String, NbdExportCounters> counters = new ConcurrentHashMap<>();
   private final Set<NbdConnection> connections = ConcurrentHashMap.newKeySet();
@@ -60,7 +62,9 @@ public final class NbdServer implements Closeable {
   private final GrantEnforcer grantEnforcer;
   private boolean closed; // guarded by connections
 
-  private NbdServer(NbdExportProvider exports, NbdServerContext resources) {
+  private NbdServer(
+      NbdExportProvider exports, NbdServerContext resources, NbdWriterRegistry writers) {
+    this.writers = writers;
     this.exports = exports;
     this.resources = resources;
     this.grantEnforcer = new GrantEnforcer(exports, connections);
@@ -80,6 +84,8 @@ public final class NbdServer implements Closeable {
     private IntFunction<NativeBuffer> allocator = NativeBuffer::new;
     private ElasticThreadPool readers = NbdServerContext.unlimitedReaders();
     private LongSupplier clock = System::nanoTime;
+    private Duration writerGrace = Duration.ofSeconds(5);
+
     private @Nullable Supplier<SSLContext> tls;
 
     private Builder(NbdExportProvider exports) {
@@ -123,6 +129,12 @@ public final class NbdServer implements Closeable {
       return this;
     }
 
+    /// Sets how long a second writer waits for the first to leave; the default is five seconds.
+    public Builder writerGrace(Duration grace) {
+      writerGrace = grace;
+      return this;
+    }
+
     /// Sets the buffer allocator.
     Builder allocator(IntFunction<NativeBuffer> source) {
       allocator = source;
@@ -146,7 +158,10 @@ public final class NbdServer implements Closeable {
     /// @throws IOException if it cannot listen on one of the addresses
     public NbdServer start() throws IOException {
       var server =
-          new NbdServer(exports, NbdServerContext.create(limits, allocator, readers, clock));
+          new NbdServer(
+              exports,
+              NbdServerContext.create(limits, allocator, readers, clock),
+              new NbdWriterRegistry(writerGrace, NbdWriterRegistry.installedLookup()));
       try {
         for (var address : addresses) {
           if (tls == null && isRemote(address)) {
@@ -258,6 +273,10 @@ public final class NbdServer implements Closeable {
 
   GrantEnforcer grantEnforcer() {
     return grantEnforcer;
+  }
+
+  NbdWriterRegistry writers() {
+    return writers;
   }
 
   NbdExportProvider exports() {

@@ -73,6 +73,11 @@ public record Attachment(
     return source.isDevice() && !hasOverlay();
   }
 
+  /// Whether its volume is a [RemoteVolume].
+  boolean isRemote() {
+    return source.remote() != null;
+  }
+
   /// Whether it was attached from this directory.
   boolean isFrom(Path other) {
     try {

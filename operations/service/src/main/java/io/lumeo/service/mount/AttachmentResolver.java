@@ -80,6 +80,20 @@ record AttachmentResolver(LocalServiceContext context) {
         attachment, new StorageAddress(system, path), volume, directory, state.written());
   }
 
+  /// Asks the server of another machine for a volume.
+  static Target resolveRemote(RemoteVolume named, Attachment.Purpose purpose, boolean readOnly)
+      throws IOException {
+    var volume = named.resolve();
+    var state = volume.inspect();
+    var source = VolumeSource.of(volume, readOnly || state.readOnly());
+    return new Target(
+        Attachment.of(volume.localId(), named.address(), null, Optional.empty(), purpose, source),
+        new StorageAddress("", named.address()),
+        null,
+        Optional.empty(),
+        state.written());
+  }
+
   /// Fails unless a pool's server is running. At boot the pool's disk may still be missing, and
   /// [#resolve] would lock the pool while its server tries to open it.
   void requirePoolServer(StorageAddress address) throws StorageSystemException, IOException {
@@ -148,6 +162,10 @@ record AttachmentResolver(LocalServiceContext context) {
   /// system is asked last, because unmounting must work after its server has died.
   Match findAttached(String text) throws StorageSystemException, IOException {
     var all = LocalAttachmentController.SYSTEM.list(_ -> true);
+    if (RemoteVolume.isAddress(text)) {
+      var name = RemoteVolume.parse(text, Path.of(""), false).address();
+      return new Match(name, byName(all, name));
+    }
     var path = VolumeMounter.canonical(Path.of(text)).toString();
     var byPath =
         new Match(

@@ -17,6 +17,7 @@ import io.lumeo.service.volume.VolumeService;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.RemoteAttachmentTags;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.plan.IncompleteCopyValidator;
 import java.io.IOException;
@@ -322,6 +323,7 @@ public record AttachmentService(LocalServiceContext context, @Nullable Path gate
     var retries = new RetryWindow(Duration.ofSeconds(3), Duration.ofMillis(200));
     while (context.read(system, (storage, _) -> storage.isInUse(volume.uuid()))) {
       if (!retries.awaitNextAttempt()) {
+        RemoteAttachmentTags.checkNone(volume.name(), volume.tags());
         throw new StorageSystemException.Busy(
             "volume '%s' is in use by another client or host; disconnect that first"
                 .formatted(volume.name()));

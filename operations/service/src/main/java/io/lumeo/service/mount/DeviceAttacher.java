@@ -12,6 +12,7 @@ import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.filesystem.ExternalToolRunner;
 import io.lumeo.filesystem.FileSystemCommands;
 import io.lumeo.filesystem.FileSystemTools;
+import io.lumeo.filesystem.FrozenFileSystem;
 import io.lumeo.filesystem.MountTable;
 import io.lumeo.filesystem.SysfsBlockDevice;
 import java.io.Closeable;
@@ -117,18 +118,40 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
 
   /// The selected attachments that have a device, with that device. Needs no privileges.
   Map<Attachment, Path> list(Predicate<Attachment> selected) throws IOException {
-    var records = new ArrayList<Attachment>();
-    for (var file : Files.isDirectory(root) ? children(root) : List.<Path>of()) {
-      if (file.toString().endsWith(RECORD)) {
-        read(file).filter(selected).ifPresent(records::add);
-      }
-    }
+    var records = records(selected);
     var devices = records.isEmpty() ? Map.<String, Path>of() : devicesByBackend();
     var attached = new LinkedHashMap<Attachment, Path>();
     for (var attachment : records) {
       deviceOf(attachment, devices).ifPresent(device -> attached.put(attachment, device));
     }
     return attached;
+  }
+
+  /// The selected attachments, including those whose device is gone.
+  List<Attachment> records(Predicate<Attachment> selected) throws IOException {
+    var records = new ArrayList<Attachment>();
+    for (var file : Files.isDirectory(root) ? children(root) : List.<Path>of()) {
+      if (file.toString().endsWith(RECORD)) {
+        read(file).filter(selected).ifPresent(records::add);
+      }
+    }
+    return records;
+  }
+
+  /// Returns whether an attachment has ended, and removes its remains if so. A later attachment of
+  /// the same volume is not touched.
+  boolean removeIfEnded(Attachment attachment) throws IOException {
+    var directory = directory(attachment.id());
+    try (var _ = lock(directory)) {
+      if (read(recordFile(directory)).filter(attachment::equals).isEmpty()) {
+        return true;
+      }
+      if (deviceOf(directory).isPresent()) {
+        return false;
+      }
+      remove(directory);
+      return true;
+    }
   }
 
   /// The device of an attachment. Needs no privileges.
@@ -221,6 +244,7 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
     if (MountTable.read().at(proxy.file().toString()).isPresent()) {
       fileSystems().unmountLazily(proxy.file().toString());
     }
+    read(recordFile(directory)).ifPresent(DeviceAttacher::releaseAtServer);
     if (Files.exists(directory)) {
       for (var file : children(directory)) {
         Files.deleteIfExists(file);
@@ -228,6 +252,19 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
       Files.delete(directory);
     }
     Files.deleteIfExists(recordFile(directory));
+  }
+
+  /// An unreachable server must not prevent a detach. The [RemoteAttachmentMonitor] tries again.
+  private static void releaseAtServer(Attachment attachment) {
+    try {
+      attachment.source().release();
+    } catch (IOException e) {
+      LOG.log(
+          Level.WARNING,
+          "the server may still list {0} as attached here: {1}",
+          attachment.displayName(),
+          e.getMessage());
+    }
   }
 
   /// Removes the device, or returns false if a program keeps it open.
@@ -254,7 +291,8 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
   }
 
   private void watch(Path directory, Path device) throws IOException {
-    if (!directory.resolve(WATCHED).toFile().createNewFile()) {
+    // A remote attachment has a monitor instead.
+    if (!directory.resolve(WATCHED).toFile().createNewFile() || record(directory).isRemote()) {
       return;
     }
     var attribute =
@@ -358,6 +396,9 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
       return Path.of(source.address()).toRealPath();
     }
     ShutdownUnmounter.register(attachment);
+    if (attachment.isRemote()) {
+      RemoteAttachmentMonitor.start(attachment);
+    }
     var kernel = loadKernelClient();
     if (kernel.isPresent()) {
       proxy(directory).startNbd(attachment);
@@ -487,7 +528,7 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
     return root.resolve(UUID.nameUUIDFromBytes(name.getBytes(UTF_8)).toString());
   }
 
-  private VolumeProxy proxy(Path directory) {
+  VolumeProxy proxy(Path directory) {
     return new VolumeProxy(directory, tools);
   }
 
@@ -502,8 +543,9 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
 
   private static Optional<Attachment> read(Path file) throws IOException {
     try {
+      // An attachment outlives an upgrade, so its record may lack optional fields.
       return Optional.of(
-          JsonRecordMapper.fromStoredTree(Json.read(Files.readAllBytes(file)), Attachment.class));
+          JsonRecordMapper.fromTree(Json.read(Files.readAllBytes(file)), Attachment.class));
     } catch (NoSuchFileException _) {
       return Optional.empty();
     }

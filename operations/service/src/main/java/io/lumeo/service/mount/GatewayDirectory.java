@@ -19,7 +19,19 @@ record GatewayDirectory(Path directory) {
   /// The state of an exported volume.
   ///
   /// @param written whether it contains any data
-  record ExportState(boolean readOnly, boolean written) {}
+  record ExportState(boolean readOnly, boolean written) {
+    static ExportState of(NbdClient client) throws IOException {
+      var written = new AtomicBoolean();
+      client.extents(
+          0,
+          client.sizeBytes(),
+          (_, _, state) -> {
+            written.set(state != ExtentState.HOLE && state != ExtentState.ZERO);
+            return !written.get();
+          });
+      return new ExportState(client.isReadOnly(), written.get());
+    }
+  }
 
   /// Empty for the directory of a pool.
   static Optional<GatewayDirectory> at(Path directory) {
@@ -62,15 +74,7 @@ record GatewayDirectory(Path directory) {
             "socket %s is served by a user who does not own the gateway directory"
                 .formatted(socket()));
       }
-      var written = new AtomicBoolean();
-      client.extents(
-          0,
-          client.sizeBytes(),
-          (_, _, state) -> {
-            written.set(state != ExtentState.HOLE && state != ExtentState.ZERO);
-            return !written.get();
-          });
-      return new ExportState(client.isReadOnly(), written.get());
+      return ExportState.of(client);
     }
   }
 }

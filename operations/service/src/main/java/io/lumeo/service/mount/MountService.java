@@ -11,8 +11,11 @@ import io.lumeo.service.client.PoolServerClient;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.mount.AttachmentResolver.Target;
+import io.lumeo.service.volume.VolumeLookup;
+import io.lumeo.service.volume.VolumeService;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.RemoteAttachmentTags;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -29,13 +32,24 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Mounts and attaches volumes of any system on this host. Requires root.
-public record MountService(LocalServiceContext context) {
+///
+/// A [RemoteVolume] has an address without a system, whose path is `nbds://HOST[:PORT]/VOLUME`.
+///
+/// @param credentials the directory with the certificates for a remote volume, or null
+/// @param takeOver whether to displace the writer of a remote volume
+public record MountService(
+    LocalServiceContext context, @Nullable Path credentials, boolean takeOver) {
   private static final FileSystemTools FILE_SYSTEMS = DeviceAttacher.SYSTEM.fileSystems();
 
   /// The options of fstab that do not concern the file system. With `nofail`, `mount` would hide
   /// errors.
   private static final Pattern FSTAB_OPTION =
-      Pattern.compile("defaults|nofail|(no)?auto|x-.*|comment=.*|");
+      Pattern.compile("defaults|nofail|(no)?auto|x-.*|comment=.*|wait=.*|");
+
+  /// A service for the storage systems that this host manages.
+  public MountService(LocalServiceContext context) {
+    this(context, null, false);
+  }
 
   /// How to mount a volume. Snapshots are always mounted read-only.
   ///
@@ -109,11 +123,10 @@ public record MountService(LocalServiceContext context) {
             options.timeout(),
             context::warn,
             () -> {
-              var resolver = new AttachmentResolver(context);
-              if (options.timeout().isPositive()) {
-                resolver.requirePoolServer(address);
+              if (options.timeout().isPositive() && !RemoteVolume.isAddress(address.path())) {
+                new AttachmentResolver(context).requirePoolServer(address);
               }
-              return resolver.resolve(address, Attachment.Purpose.MOUNT, options.readOnly());
+              return resolve(address, Attachment.Purpose.MOUNT, options.readOnly());
             });
     var attachment = target.attachment();
     var mountPoint = VolumeMounter.canonical(options.mountPoint());
@@ -129,6 +142,10 @@ public record MountService(LocalServiceContext context) {
                     || status.mountPoints().contains(mountPoint.toString()));
     if (options.persistent()) {
       PersistentMounts.SYSTEM.fstab().requireAvailable(mountPoint.toString());
+      if (credentials != null && credentials.toAbsolutePath().toString().contains(",")) {
+        throw new StorageException.InvalidArgument(
+            "fstab cannot name %s, because its path has a comma; move it".formatted(credentials));
+      }
     }
     if (context.dryRun()) {
       return result(target, null);
@@ -164,8 +181,7 @@ public record MountService(LocalServiceContext context) {
   /// @throws IOException if the caller is not root or declines, or it cannot be attached
   public MountResult attach(StorageAddress address, boolean readOnly)
       throws StorageSystemException, IOException {
-    var target =
-        new AttachmentResolver(context).resolve(address, Attachment.Purpose.DEVICE, readOnly);
+    var target = resolve(address, Attachment.Purpose.DEVICE, readOnly);
     boolean isAttached =
         requireCompatible(target.attachment(), status -> status.fileSystem() == null);
     if (context.dryRun()) {
@@ -190,6 +206,9 @@ public record MountService(LocalServiceContext context) {
     var status = match.status().orElse(null);
     var entry = persistent ? fstabEntry(what, match).orElse(null) : null;
     if (status == null && entry == null) {
+      if (match.uuid().isPresent() && releaseRemoteAttachments(StorageAddress.parse(what), force)) {
+        return new MountView(match.name(), null, null, false, null, false);
+      }
       var marker = match.marker().orElse(null);
       if (force && marker != null && marker.exists()) {
         if (!context.dryRun()) {
@@ -229,8 +248,46 @@ public record MountService(LocalServiceContext context) {
     }
   }
 
+  private Target resolve(StorageAddress address, Attachment.Purpose purpose, boolean readOnly)
+      throws StorageSystemException, IOException {
+    if (!RemoteVolume.isAddress(address.path())) {
+      if (credentials != null || takeOver) {
+        throw new StorageException.InvalidArgument(
+            "--credentials and --take-over apply only to an address nbds://HOST/VOLUME");
+      }
+      return new AttachmentResolver(context).resolve(address, purpose, readOnly);
+    }
+    if (credentials == null) {
+      throw new StorageException.InvalidArgument(
+          "an nbds:// address needs --credentials; grant the volume to this client on its server, and copy the directory here");
+    }
+    return AttachmentResolver.resolveRemote(
+        RemoteVolume.parse(address.path(), credentials, takeOver), purpose, readOnly);
+  }
+
+  /// Returns false unless other machines have attached the volume.
+  private boolean releaseRemoteAttachments(StorageAddress address, boolean force)
+      throws StorageSystemException, IOException {
+    var lookup = VolumeLookup.any(address);
+    var volume = context.read(address.system(), (_, names) -> lookup.resolve(names));
+    if (!force) {
+      RemoteAttachmentTags.checkNone(volume.name(), volume.tags());
+    }
+    var owners = RemoteAttachmentTags.ownersIn(volume.tags());
+    if (!owners.isEmpty() && !context.dryRun()) {
+      new VolumeService(context).detachRemote(lookup);
+      context.warn("I/O now fails on " + String.join(", ", owners));
+    }
+    return !owners.isEmpty();
+  }
+
   private static Optional<FstabFile.Entry> fstabEntry(String what, AttachmentResolver.Match match)
       throws IOException {
+    if (RemoteVolume.isAddress(what) && match.status().isEmpty()) {
+      return PersistentMounts.SYSTEM.fstab().entries().stream()
+          .filter(it -> it.source().equals(what) || it.source().equals(match.name()))
+          .findFirst();
+    }
     var mountPoint =
         match.status().stream().flatMap(status -> status.mountPoints().stream()).findFirst();
     return mountPoint.isEmpty() && match.uuid().isPresent()
@@ -243,7 +300,10 @@ public record MountService(LocalServiceContext context) {
     var all = new ArrayList<>(options);
     var configuration =
         ConfigurationFile.of(context.selector().configuration(), context.environment()).path();
-    if (target.directory().isEmpty() && Files.exists(configuration)) {
+    var remote = target.attachment().source().remote();
+    if (remote != null) {
+      all.add("credentials=" + remote.credentials());
+    } else if (target.directory().isEmpty() && Files.exists(configuration)) {
       all.add("config=" + configuration.toAbsolutePath());
     }
     PersistentMounts.prepareBoot(target.attachment(), context::warn);

@@ -127,14 +127,23 @@ public final class ShutdownUnmounter {
             warnings);
       }
     }
+    // systemd has unmounted these, and their monitors may not finish while the network is up.
+    for (var attachment : DEVICES.records(Attachment::isRemote)) {
+      DEVICES.removeIfEnded(attachment);
+    }
     Files.writeString(RELEASED, "");
     return true;
   }
 
-  /// No server can start any more, so its users would wait in vain.
+  /// No local server can start any more, so its users would wait in vain.
   private static void abortUnserved(Consumer<String> warnings) throws IOException {
+    var retries = new RetryWindow(STALL_TIMEOUT, POLL);
     for (var attachment : DEVICES.list(it -> !it.isDirect()).keySet()) {
       DEVICES.recover(attachment);
+      boolean mayReturn = attachment.isRemote() && !attachment.source().readOnly();
+      while (mayReturn) {
+        mayReturn = attachment.source().serverProblem().isPresent() && retries.awaitNextAttempt();
+      }
       DEVICES
           .problem(attachment)
           .ifPresent(problem -> abort(attachment, "unwritten data is lost: " + problem, warnings));

@@ -63,6 +63,9 @@ public final class StorageUnits {
   static SortedSet<String> neededBy(Attachment attachment) {
     var units = new TreeSet<>(serving(attachment));
     units.addAll(List.of(SERVER, GATEWAY, HELPER, "ceph.target", "network.target"));
+    if (attachment.isRemote()) {
+      units.add("network-online.target");
+    }
     ProcessHandle.allProcesses()
         .filter(process -> SERVER_ARGUMENT.matcher(process.info().commandLine().orElse("")).find())
         .forEach(process -> unitOf(process).ifPresent(units::add));

@@ -157,6 +157,7 @@ record VolumeProxy(Path directory, ExternalToolRunner tools) {
     command.add("env");
     command.addAll(source.environment(isFuse()));
     command.addAll(List.of(PROGRAM, "--daemonize", "--pidfile", pidFile().toString()));
+    command.addAll(source.tlsArguments());
     command.addAll(List.of("--blockdev", Json.writeString(source.blockdev(CLIENT_NODE, isFuse()))));
 
     command.addAll(List.of("--chardev", "socket,id=qmp,server=on,wait=off,path=" + monitor()));
@@ -203,7 +204,7 @@ record VolumeProxy(Path directory, ExternalToolRunner tools) {
     return true;
   }
 
-  private Optional<ProcessHandle> process() throws IOException {
+  Optional<ProcessHandle> process() throws IOException {
     try {
       var pid = Files.readString(pidFile()).strip();
       return pid.isEmpty()

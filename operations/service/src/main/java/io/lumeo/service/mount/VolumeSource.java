@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.UnixSockets;
+import io.lumeo.common.json.Json;
 import io.lumeo.filesystem.SysfsBlockDevice;
 import io.lumeo.nbd.NbdContentId;
 import io.lumeo.nbd.NbdExportPrefix;
@@ -25,21 +26,35 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// The origin of an attached device's data.
 ///
-/// @param address a block device, an NBD URI without TLS, or an [RbdAddress]
+/// @param address a block device, an NBD URI, or an [RbdAddress]
 /// @param generation that of the volume's [NbdContentId] when it was attached, or the sequence
 ///   number of a block device; null if unknown
-public record VolumeSource(String address, boolean readOnly, @Nullable Long generation) {
+/// @param claim the ID under which the NBD server keeps other writers out, or records a remote
+///   attachment; null if it does neither
+/// @param remote null unless the volume is reached over TLS
+public record VolumeSource(
+    String address,
+    boolean readOnly,
+    @Nullable Long generation,
+    @Nullable String claim,
+    @Nullable RemoteVolume remote) {
+  private static final String TLS_OBJECT = "tls";
   private static final Pattern UNIX = Pattern.compile("nbd\\+unix:///([^?]*)\\?socket=(.+)");
   private static final Pattern TCP = Pattern.compile("nbd://\\[?([^/\\]]+)]?:(\\d+)/(.*)");
 
   VolumeSource(String address, boolean readOnly) {
-    this(address, readOnly, null);
+    this(address, readOnly, null, null, null);
+  }
+
+  static VolumeSource of(RemoteVolume volume, boolean readOnly) {
+    return new VolumeSource(volume.address(), readOnly, null, null, volume);
   }
 
   /// An export of the NBD server at a Unix socket.
@@ -73,24 +88,65 @@ public record VolumeSource(String address, boolean readOnly, @Nullable Long gene
         readOnly);
   }
 
-  /// Returns this source for the volume's current content only: after a rollback, its I/O fails.
+  /// Returns this source for the volume's current content only: after a rollback, its I/O fails. A
+  /// remote one is recorded at its server until [#release].
   VolumeSource pinned() throws IOException {
     if (isDevice()) {
-      return new VolumeSource(address, readOnly, deviceSequence());
+      return new VolumeSource(address, readOnly, deviceSequence(), null, null);
+    }
+    if (remote != null) {
+      return new VolumeSource(
+          address, readOnly, remote.generation(), remote.attach(!readOnly), remote);
     }
     var export = export().orElse(null);
+    var id = readOnly ? null : UUID.randomUUID().toString();
     try {
       return export == null
           ? this
-          : new VolumeSource(
-              address,
-              readOnly,
-              NbdClient.identify(export.server(), export.name())
-                  .map(NbdContentId::generation)
-                  .orElse(null));
+          : NbdClient.identify(export.server(), export.name())
+              .map(content -> new VolumeSource(address, readOnly, content.generation(), id, null))
+              .orElse(this);
     } catch (IOException e) {
       throw new StorageException.Failed("cannot attach %s: %s".formatted(address, e.getMessage()));
     }
+  }
+
+  /// Tells a remote server that the attachment has ended. Idempotent.
+  void release() throws IOException {
+    if (remote != null && claim != null) {
+      remote.detach(claim);
+    }
+  }
+
+  /// Whether its server, on this host, has one of these addresses.
+  boolean isServedBy(List<SocketAddress> addresses) throws IOException {
+    var socket = socket().filter(Files::exists);
+    for (var other : addresses) {
+      if (socket.isPresent()
+          && other instanceof UnixDomainSocketAddress unix
+          && Files.isSameFile(socket.get(), unix.getPath())) {
+        return true;
+      }
+    }
+    return export().filter(it -> addresses.contains(it.server())).isPresent();
+  }
+
+  /// The arguments for QEMU that [#blockdev] refers to.
+  List<String> tlsArguments() {
+    return remote == null
+        ? List.of()
+        : List.of(
+            "--object",
+            Json.writeString(
+                Map.of(
+                    "qom-type",
+                    "tls-creds-x509",
+                    "id",
+                    TLS_OBJECT,
+                    "endpoint",
+                    "client",
+                    "dir",
+                    remote.credentials())));
   }
 
   /// The block device, unless it is gone or another has taken its path.
@@ -139,8 +195,11 @@ public record VolumeSource(String address, boolean readOnly, @Nullable Long gene
     return name.substring(name.lastIndexOf('/') + 1);
   }
 
-  /// The reason why I/O waits for its server, if that is on this host.
+  /// The reason why I/O waits for its server, if that is on this host or is asked over TLS.
   Optional<String> serverProblem() {
+    if (remote != null) {
+      return remote.problem();
+    }
     return socket()
         .filter(socket -> !UnixSockets.isListening(socket))
         .map("no server is listening on %s"::formatted);
@@ -164,7 +223,20 @@ public record VolumeSource(String address, boolean readOnly, @Nullable Long gene
     options.putAll(Map.of("node-name", node, "read-only", readOnly, "discard", "unmap"));
     var unix = UNIX.matcher(address);
     var tcp = TCP.matcher(address);
-    if (unix.matches()) {
+    if (remote != null) {
+      var server =
+          Map.of(
+              "type",
+              "inet",
+              "host",
+              remote.host(),
+              "port",
+              String.valueOf(remote.port()),
+              "keep-alive",
+              true);
+      options.putAll(nbdOptions(server, NbdExportPrefix.RECONNECT + remote.export(), trimZeroes));
+      options.put("tls-creds", TLS_OBJECT);
+    } else if (unix.matches()) {
       options.putAll(
           nbdOptions(Map.of("type", "unix", "path", unix.group(2)), unix.group(1), trimZeroes));
     } else if (tcp.matches()) {
@@ -191,15 +263,16 @@ public record VolumeSource(String address, boolean readOnly, @Nullable Long gene
     return variables;
   }
 
-  private Map<String, Object> nbdOptions(
-      Map<String, String> server, String export, boolean trimZeroes) {
+  private Map<String, Object> nbdOptions(Map<String, ?> server, String export, boolean trimZeroes) {
+    var claimPrefix = remote == null ? NbdExportPrefix.EXCLUSIVE : NbdExportPrefix.ATTACHED;
     return Map.of(
         "driver",
         "nbd",
         "server",
         server,
         "export",
-        (trimZeroes && !readOnly ? NbdExportPrefix.TRIM_ZEROES : "")
+        (claim == null ? "" : claimPrefix + claim + "/")
+            + (trimZeroes && !readOnly ? NbdExportPrefix.TRIM_ZEROES : "")
             + (generation == null ? "" : NbdExportPrefix.GENERATION + generation + "/")
             + URLDecoder.decode(export, UTF_8),
         "reconnect-delay",
@@ -220,6 +293,7 @@ public record VolumeSource(String address, boolean readOnly, @Nullable Long gene
 
   private StorageException unsupported() {
     return new StorageException.Unsupported(
-        "cannot attach %s; use a Unix socket, or NBD without TLS".formatted(address));
+        "cannot attach %s; use a Unix socket, or give the nbds:// address and --credentials"
+            .formatted(address));
   }
 }

@@ -12,6 +12,7 @@ import io.lumeo.storage.SpaceUsageExplanation;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.IoLimitTags;
+import io.lumeo.storage.naming.RemoteAttachmentTags;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -138,6 +139,21 @@ public record VolumeService(ServiceContext context) {
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult trim(VolumeLookup ref) throws StorageSystemException, IOException {
     return change(ref, (_, volume) -> ChangeSet.of(new Change.Trim(volume.uuid())));
+  }
+
+  /// Ends the attachments of a volume on other machines. All their I/O fails from then on.
+  ///
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
+  /// @throws IOException if the configuration or the audit log is inaccessible
+  public ChangeSetResult detachRemote(VolumeLookup ref) throws StorageSystemException, IOException {
+    return change(
+        ref,
+        (_, volume) -> {
+          var tags = RemoteAttachmentTags.of(RemoteAttachmentTags.valuesIn(volume.tags()));
+          return ChangeSet.of(
+              new Change.SetTags(volume.uuid(), new TreeSet<>(), new TreeSet<>(tags)));
+        });
   }
 
   /// Creates or removes the block device of a volume.

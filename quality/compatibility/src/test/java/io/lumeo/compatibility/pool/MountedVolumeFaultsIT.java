@@ -1,6 +1,7 @@
 package io.lumeo.compatibility.pool;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.cli.ExitCode;
 import io.lumeo.compatibility.LumeoUpProcess;
@@ -10,6 +11,7 @@ import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.rig.Launcher;
 import java.io.IOException;
+import java.lang.foreign.MemorySegment;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -164,6 +166,21 @@ class MountedVolumeFaultsIT {
         lumeo volume mount v mnt
         grep -x old mnt/f
         """);
+  }
+
+  @Test
+  void secondWriterIsRefusedEvenBeforeTheMountHasReconnected() throws IOException {
+    server.stop();
+    server = server.restart();
+
+    try (var client =
+        NbdClient.connect(UnixDomainSocketAddress.of(scratch.resolve("pool/nbd.sock")), "v")) {
+      var block = MemorySegment.ofArray(new byte[4096]);
+      assertThatThrownBy(() -> client.write(0, block))
+          .hasMessageContaining("'v' is mounted at " + scratch.toRealPath().resolve("mnt"));
+      client.read(0, block);
+    }
+    sh("echo kept >mnt/f; sync mnt/f");
   }
 
   @Test

@@ -527,6 +527,7 @@ public final class VolumeTags {
     if (limits.isLimited()) {
       shown.add("limited to " + IoLimitTags.describe(limits));
     }
+    RemoteAttachmentTags.ownersIn(tags).forEach(owner -> shown.add("attached by " + owner));
     if (tags.contains(CRASH_CONSISTENT)) {
       shown.add("crash-consistent");
     }

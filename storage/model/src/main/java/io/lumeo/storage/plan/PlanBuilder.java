@@ -8,6 +8,7 @@ import io.lumeo.storage.StorageSystemException.InvalidArgument;
 import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.content.CloneBasedInspector;
 import io.lumeo.storage.content.DamageMark;
+import io.lumeo.storage.naming.RemoteAttachmentTags;
 import io.lumeo.storage.naming.SnapshotAliasMapper;
 import io.lumeo.storage.naming.VolumeGrant;
 import io.lumeo.storage.naming.VolumeRef;
@@ -232,6 +233,25 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     DamageMark.checkIntact(action, "'%s'".formatted(displayName(volume.name())), volume.tags());
   }
 
+  /// Checks that a change does not break an attachment on another machine.
+  ///
+  /// @throws StorageSystemException if it does, or the volume does not exist
+  public final void checkNotAttached(Change change) throws StorageSystemException {
+    List<String> affected =
+        switch (change) {
+          case Change.Trash _, Change.Delete _, Change.ShrinkVolume _, Change.Rename _ ->
+              List.of(change.subject());
+          case Change.RollBack c ->
+              c.keepSnapshot() ? List.of(c.volume()) : List.of(c.volume(), c.snapshot());
+          case Change.Activate c when !c.active() -> List.of(c.volume());
+          default -> List.of();
+        };
+    for (var uuid : affected) {
+      var volume = volume(uuid);
+      RemoteAttachmentTags.checkNone(displayName(volume.name()), volume.tags());
+    }
+  }
+
   /// Checks that a deletion or a rollback may remove a volume.
   ///
   /// @throws Refused if it is held
@@ -434,6 +454,11 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
               .expect("%s has no access to '%s'", grant.grantee(), name)
           : retag("grant %s %s".formatted(grant.grantee(), access), volume, tags)
               .expect("%s has %s", grant.grantee(), access);
+    }
+    var detached = String.join(", ", RemoteAttachmentTags.ownersIn(change.remove()));
+    if (!detached.isEmpty()) {
+      return retag("detach '%s' from %s".formatted(name, detached), volume, tags)
+          .note("all I/O fails there, and data that it has not written yet is lost");
     }
     var holder = VolumeTags.holderIn(changed).filter(_ -> changed.size() == 1).orElse(null);
     if (holder == null) {

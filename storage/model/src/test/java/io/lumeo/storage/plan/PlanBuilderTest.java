@@ -8,6 +8,7 @@ import io.lumeo.storage.StorageSystemException.AlreadyExists;
 import io.lumeo.storage.StorageSystemException.InvalidArgument;
 import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.naming.NbdExportNameResolver;
+import io.lumeo.storage.naming.RemoteAttachmentTags;
 import io.lumeo.storage.naming.SnapshotAliasMapper;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
@@ -177,6 +178,24 @@ class PlanBuilderTest {
         .contains("will be lost");
     assertThatThrownBy(() -> builder.checkWritable(change.snapshot()))
         .hasMessageContaining("is a snapshot");
+  }
+
+  @Test
+  void remoteAttachmentProtectsItsVolumeUntilItIsRemoved() throws StorageSystemException {
+    var attached =
+        new TreeSet<>(RemoteAttachmentTags.of(List.of("1:m:rw:web@one", "2:n:ro:log@two")));
+    var set = new Change.SetTags("a", attached, tags());
+    var rename = new Change.Rename("a", "c");
+    new Builder().setTags(set).checkNotAttached(set);
+
+    assertThat(VolumeTags.forDisplay(attached))
+        .containsExactly("attached by web@one", "attached by log@two (read-only)");
+    for (var change : List.<Change>of(rename, new Change.Activate("a", false))) {
+      assertThatThrownBy(() -> new Builder().checkNotAttached(change))
+          .isInstanceOf(StorageSystemException.Busy.class)
+          .hasMessageContaining("'a' is attached by web@one");
+    }
+    new Builder().setTags(new Change.SetTags("a", tags(), attached)).checkNotAttached(rename);
   }
 
   private VolumeRef snapshot(String volume, String name) throws StorageSystemException {

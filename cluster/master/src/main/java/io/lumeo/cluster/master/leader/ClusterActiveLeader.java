@@ -35,6 +35,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.GatewayRequest;
 import io.lumeo.cluster.protocol.JoinRequest;
@@ -43,6 +44,7 @@ import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.status.DatanodeStats;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
+import io.lumeo.storage.naming.RemoteAttachmentTags;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -163,7 +165,22 @@ final class ClusterActiveLeader {
               .require(relocate.lease())
               .thenCompose(_ -> outOfSpaceHandler.relocate(relocate));
       case MasterRequest.CloseExtents close -> extentOpener.close(close);
+      case MasterRequest.UpdateRemoteAttachments update -> updateAttachments(update);
     };
+  }
+
+  private CompletableFuture<? extends Record> updateAttachments(
+      MasterRequest.UpdateRemoteAttachments update) {
+    var change =
+        new ClusterVolumeChange.Update(
+            update.lease().volume(),
+            null,
+            RemoteAttachmentTags.of(update.added()),
+            RemoteAttachmentTags.of(update.removed()),
+            null,
+            null);
+    return (update.added().isEmpty() ? ClusterFutures.done() : leaseManager.require(update.lease()))
+        .thenCompose(_ -> adminHandler.handle(new ClusterAdminRequest.Submit(update.id(), change)));
   }
 
   private CompletableFuture<MasterRequest.HeartbeatReply> heartbeat(

@@ -20,6 +20,7 @@ import io.lumeo.cluster.protocol.VolumeLease;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.naming.IoLimitTags;
+import io.lumeo.storage.naming.RemoteAttachmentTags;
 import io.lumeo.storage.naming.VolumeTags;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -378,7 +379,8 @@ public final class LeaseManager {
         volume.options().pinned(),
         state.branch(volume.uuid()),
         holderAddress,
-        limits.isLimited() && !volume.snapshot() ? limits : null);
+        limits.isLimited() && !volume.snapshot() ? limits : null,
+        RemoteAttachmentTags.valuesIn(volume.tags()));
   }
 
   private static <T> CompletableFuture<T> leaseLost() {

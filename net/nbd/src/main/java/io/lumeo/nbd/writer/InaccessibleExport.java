@@ -1,4 +1,4 @@
-package io.lumeo.nbd.server;
+package io.lumeo.nbd.writer;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentVisitor;
@@ -11,11 +11,13 @@ import java.lang.foreign.MemorySegment;
 
 /// An export that holds no volume open and fails all I/O. A reconnecting client would keep its
 /// requests waiting if the handshake were rejected instead.
-record InaccessibleExport(String name, String description, long sizeBytes)
+public record InaccessibleExport(String name, String description, long sizeBytes)
     implements NbdExport, BlockDevice {
 
   /// Closes `export`, and returns its replacement.
-  static NbdExport replacing(NbdExport export) throws IOException {
+  ///
+  /// @throws IOException if closing it fails
+  public static InaccessibleExport replacing(NbdExport export) throws IOException {
     try (export) {
       return new InaccessibleExport(
           export.name(),
@@ -64,7 +66,7 @@ record InaccessibleExport(String name, String description, long sizeBytes)
 
   private StorageException failure() {
     return new StorageException.Failed(
-        "'%s' was rolled back or shrunk after this client attached it; attach it again"
+        "'%s' was rolled back, shrunk or taken over after this client attached it; attach it again"
             .formatted(name));
   }
 }

@@ -1,0 +1,260 @@
+package io.lumeo.nbd.writer;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.nbd.NbdAttachmentId;
+import io.lumeo.nbd.NbdExportPrefix;
+import io.lumeo.nbd.writer.NbdWriterIdentity.Guest;
+import io.lumeo.nbd.writer.NbdWriterIdentity.Local;
+import io.lumeo.nbd.writer.NbdWriterIdentity.Remote;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+
+/// Restricts one volume to one writer at a time. See `docs/design/nbd.md`. Thread-safe.
+final class NbdWriterArbiter {
+  private static final System.Logger LOG = System.getLogger(NbdWriterArbiter.class.getName());
+  private static final long POLL_MILLIS = 50;
+
+  /// Limits the tags that clients with a read-only grant can create.
+  private static final int MAX_READERS = 64;
+
+  /// A guest counts as idle after this fraction of the grace period.
+  private static final int IDLE_DIVISOR = 5;
+
+  /// Finds the reason why a client must wait, if there is one.
+  interface ObstacleFinder {
+    Optional<String> find() throws IOException;
+  }
+
+  private final Duration grace;
+  private final ObstacleFinder localWriter;
+
+  /// The connections that may write, and those that were fenced and are still open.
+  private final Set<FencedWriterDevice> writers = ConcurrentHashMap.newKeySet();
+
+  /// @param grace how long a second writer waits, because a disconnect takes a moment to be noticed
+  NbdWriterArbiter(Duration grace, ObstacleFinder localWriter) {
+    this.grace = grace;
+    this.localWriter = localWriter;
+  }
+
+  /// Makes a connection the writer, or fences it.
+  ///
+  /// @throws StorageException.Denied if the volume has another writer
+  void admit(FencedWriterDevice writer) throws IOException {
+    writer.store.acquireLease(true);
+    synchronized (this) {
+      var counts =
+          writers.stream().collect(Collectors.toMap(it -> it, FencedWriterDevice::changeCount));
+      long idleAtNanos = System.nanoTime() + grace.toNanos() / IDLE_DIVISOR;
+      await(
+              () -> {
+                if (System.nanoTime() - idleAtNanos >= 0) {
+                  fenceIdleGuests(writer, counts);
+                }
+                return obstacle(writer);
+              })
+          .ifPresent(reason ->
+              writer.fence(
+                  reason
+                      + "; stop that writer first, or put '"
+                      + NbdExportPrefix.SHARED
+                      + "' before the export name"));
+      if (writer.identity instanceof Remote) {
+        fenceIfReleased(writer, attachments(writer));
+      }
+      writer.requireNotFenced();
+      writers.add(writer);
+      awaitFenced();
+    }
+  }
+
+  /// Like [#admit]. An attachment's new connection also fences its earlier ones, on which the
+  /// network may still deliver old writes.
+  void admitFirstChange(FencedWriterDevice writer) throws IOException {
+    if (writer.identity instanceof Local || writer.identity instanceof Remote) {
+      writers.stream()
+          .filter(it ->
+              it.identity.equals(writer.identity)
+                  && it.connection.number() < writer.connection.number())
+          .forEach(it -> it.fence("the client of '%s' has reconnected".formatted(it.volume)));
+    }
+    admit(writer);
+  }
+
+  void leave(FencedWriterDevice writer) {
+    writers.remove(writer);
+  }
+
+  /// Records an attachment. It replaces one that the same machine left behind when it crashed.
+  ///
+  /// @param takeOver whether to displace any writer but an attachment on this host
+  /// @throws StorageException.Busy if the volume has another writer
+  synchronized void attach(FencedWriterDevice client, NbdAttachmentId wanted, boolean takeOver)
+      throws IOException {
+    var replaced =
+        attachments(client).stream()
+            .filter(it -> !it.equals(wanted))
+            .filter(it ->
+                (takeOver && it.writable())
+                    || (it.hasSameOrigin(wanted) && !isConnectedFromElsewhere(it, client)))
+            .toList();
+    if (!replaced.isEmpty()) {
+      // Another server gives up the lease only when the record is gone.
+      client.store.update(List.of(), replaced.stream().map(NbdAttachmentId::toString).toList());
+      replaced.forEach(it ->
+          LOG.log(
+              Level.WARNING,
+              "{0} replaces {1} on volume {2}",
+              wanted.owner(),
+              it.owner(),
+              client.volume));
+    }
+    if (takeOver) {
+      writers.stream()
+          .filter(it -> !(it.identity instanceof Local))
+          .forEach(it -> displace(it, client));
+    }
+    if (wanted.writable()) {
+      var refusal = await(() -> obstacleWithLease(client, takeOver || !replaced.isEmpty()));
+      if (refusal.isPresent()) {
+        throw new StorageException.Busy(
+            refusal.get()
+                + (takeOver
+                    ? "; stop that writer first"
+                    : "; stop that writer first, or use --take-over if its machine is down"));
+      }
+    } else if (attachments(client).size() >= MAX_READERS) {
+      throw new StorageException.Busy(
+          "'%s' has %d attachments already".formatted(client.volume, MAX_READERS));
+    }
+    client.store.update(List.of(wanted.toString()), List.of());
+    LOG.log(Level.INFO, "{0} has attached volume {1}", wanted.owner(), client.volume);
+  }
+
+  /// Fences and disconnects a connection whose attachment is no longer recorded, and returns
+  /// whether it did.
+  static boolean fenceIfReleased(FencedWriterDevice writer, List<NbdAttachmentId> recorded) {
+    if (writer.identity instanceof Remote(var attachment) && !recorded.contains(attachment)) {
+      writer.fence(
+          "'%s' is no longer attached by %s; mount it again"
+              .formatted(writer.volume, attachment.owner()));
+      writer.connection.disconnect().run();
+      return true;
+    }
+    return false;
+  }
+
+  static List<NbdAttachmentId> attachments(FencedWriterDevice client) throws IOException {
+    return client.store.attachments().stream()
+        .flatMap(it -> NbdAttachmentId.parse(it).stream())
+        .toList();
+  }
+
+  /// A clone of a virtual machine has the same name, machine ID and credentials.
+  private boolean isConnectedFromElsewhere(NbdAttachmentId attachment, FencedWriterDevice client) {
+    return writers.stream()
+        .anyMatch(it ->
+            it.identity.equals(new Remote(attachment))
+                && !it.connection.peer().equals(client.connection.peer()));
+  }
+
+  /// Only the holder of the lease knows all writers.
+  private Optional<String> obstacleWithLease(FencedWriterDevice client, boolean handOver)
+      throws IOException {
+    try {
+      client.store.acquireLease(handOver);
+    } catch (StorageException.Busy e) {
+      return obstacle(client).or(() -> Optional.of(String.valueOf(e.getMessage())));
+    }
+    return obstacle(client);
+  }
+
+  private Optional<String> obstacle(FencedWriterDevice client) throws IOException {
+    var recorded = attachments(client);
+    for (var attachment : recorded) {
+      if (attachment.writable() && !client.identity.equals(new Remote(attachment))) {
+        return Optional.of("'%s' is attached by %s".formatted(client.volume, attachment.owner()));
+      }
+    }
+    var local = client.identity instanceof Local ? Optional.<String>empty() : localWriter.find();
+    if (local.isPresent()) {
+      return client.connection.isRemote()
+          ? Optional.of("'%s' is attached on its server".formatted(client.volume))
+          : local;
+    }
+    for (var other : writers) {
+      if (!other.identity.equals(client.identity)
+          && !other.isFenced()
+          && !fenceIfReleased(other, recorded)) {
+        if (!other.store.hasLostLease()) {
+          return Optional.of(
+              "'%s' is being written by %s".formatted(client.volume, other.connection.peer()));
+        }
+        displace(other, client);
+      }
+    }
+    return Optional.empty();
+  }
+
+  /// The source of a live migration has flushed and writes no more. A connection that its client
+  /// has lost may not have flushed.
+  private static void fenceIdleGuests(
+      FencedWriterDevice successor, Map<FencedWriterDevice, Long> counts) {
+    counts.forEach((other, count) -> {
+      boolean hasReconnected =
+          other.connection.isRemote()
+              && other.connection.peer().equals(successor.connection.peer());
+      if (successor.identity instanceof Guest(long later)
+          && other.identity instanceof Guest(long earlier)
+          && earlier < later
+          && !other.isFenced()
+          && other.changeCount() == count
+          && (other.isFlushed() || hasReconnected)) {
+        displace(other, successor);
+      }
+    });
+  }
+
+  private static void displace(FencedWriterDevice writer, FencedWriterDevice successor) {
+    var reason = "'%s' was taken over by %s".formatted(writer.volume, successor.connection.peer());
+    LOG.log(Level.INFO, "{0} from {1}", reason, writer.connection.peer());
+    writer.fence(reason);
+  }
+
+  /// Returns the obstacle that remains after the grace period.
+  private Optional<String> await(ObstacleFinder finder) throws IOException {
+    long deadlineNanos = System.nanoTime() + grace.toNanos();
+    while (true) {
+      boolean isLast = System.nanoTime() - deadlineNanos >= 0;
+      var found = finder.find();
+      if (found.isEmpty() || isLast) {
+        return found;
+      }
+      pause();
+    }
+  }
+
+  private void awaitFenced() throws InterruptedIOException {
+    while (writers.stream().anyMatch(it -> it.isFenced() && it.hasChangeInFlight())) {
+      pause();
+    }
+  }
+
+  @SuppressWarnings("WaitNotInLoop") // the callers loop
+  private synchronized void pause() throws InterruptedIOException {
+    try {
+      wait(POLL_MILLIS);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted while waiting for another writer");
+    }
+  }
+}

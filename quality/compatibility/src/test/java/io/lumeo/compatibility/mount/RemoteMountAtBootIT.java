@@ -1,0 +1,111 @@
+package io.lumeo.compatibility.mount;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.Nightly;
+import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.rig.UserModeLinuxGuest;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Boots a Debian machine that has a remote volume in its fstab. The server runs in the same guest,
+/// at an address that exists only while the network is online.
+@Nightly
+@Tag("service")
+@Tag("bin")
+class RemoteMountAtBootIT {
+  private static final Path ROOT = Path.of(System.getProperty("lumeo.root")).toAbsolutePath();
+
+  private static final String INSTALL =
+      """
+      dpkg --install "$scratch"/*.deb
+      cat >/etc/systemd/system/far.service <<END
+      [Service]
+      ExecStart=lumeo up /srv/far --nbd 0.0.0.0:10809 --nbd-name 192.0.2.1 --rest 0 --volume-size 64M
+      END
+      cat >/etc/systemd/system/link.service <<END
+      [Unit]
+      Requires=far.service
+      After=far.service
+      Before=network-online.target
+      [Service]
+      Type=oneshot
+      RemainAfterExit=yes
+      ExecStart=busybox ip address add 192.0.2.1/32 dev lo
+      ExecStop=busybox ip address del 192.0.2.1/32 dev lo
+      ExecStop=sh -c 'lumeo volume list --dir /srv/far >/srv/volumes'
+      [Install]
+      WantedBy=network-online.target
+      END
+      systemctl enable --now link
+      await 'test -e /srv/far/server.json'
+      """;
+
+  @TempDir private Path scratch;
+  private UserModeLinuxGuest guest;
+
+  @AfterEach
+  void destroyMachine() {
+    if (guest != null) {
+      guest.cutPower();
+    }
+  }
+
+  @Test
+  void volumeIsMountedAfterAPowerCutAndReleasedBeforeTheNetworkStops() {
+    script("packaging/dist", "--quick", "--deb", scratch);
+    var disk = scratch.resolve("root");
+    ExternalTool.named("cp")
+        .run("--sparse=always", script("quality/rig/fetch-tools", "debian"), disk)
+        .expectSuccess();
+    guest = UserModeLinuxGuest.bootSystemd(List.of(disk));
+    shell(INSTALL);
+    shell(
+        """
+        lumeo volume grant /srv/far:vol0 --client web --credentials /etc/web
+        lumeo volume mount nbds://192.0.2.1/vol0 /srv/v --credentials /etc/web --fs ext4 --persistent --options wait=10m
+        echo synced >/srv/v/one; sync
+        """);
+
+    guest.cutPower();
+    guest = UserModeLinuxGuest.bootSystemd(List.of(disk));
+    shell("await 'systemctl is-active srv-v.mount'; grep -x synced /srv/v/one");
+    shell(
+        """
+        findmnt -no SOURCE /srv/v | grep /dev/nbd
+        lumeo volume resize /srv/far:vol0 256M
+        await '[ $(df -m --output=size /srv/v | tail -1) -gt 200 ]'
+        """);
+
+    guest.powerOffWith("echo unsynced >/srv/v/two; systemctl poweroff");
+    guest = UserModeLinuxGuest.bootSystemd(List.of(disk));
+    assertThat(shell("cat /srv/volumes")).contains("vol0").doesNotContain("attached by");
+    shell("await 'systemctl is-active srv-v.mount'; grep -x unsynced /srv/v/two");
+  }
+
+  private String shell(String script) {
+    var result =
+        guest.shell(
+            "scratch='/host%s'\nawait() { timeout 240 sh -c \"until $1; do sleep 2; done\"; }\n%s"
+                .formatted(scratch, script));
+    assertThat(result.exit())
+        .withFailMessage(() -> result + guest.shell("journalctl --boot --lines=40").stdout())
+        .isZero();
+    return result.stdout();
+  }
+
+  private static String script(String path, Object... arguments) {
+    return ExternalTool.of(List.of(ROOT.resolve(path).toString()))
+        .with("JAVA_HOME", System.getProperty("java.home"))
+        .within(TestTimeouts.LONG_JOB)
+        .run(arguments)
+        .expectSuccess()
+        .stdout()
+        .strip();
+  }
+}

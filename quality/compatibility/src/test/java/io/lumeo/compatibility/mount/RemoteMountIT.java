@@ -1,0 +1,269 @@
+package io.lumeo.compatibility.mount;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.cluster.node.InProcessCluster;
+import io.lumeo.cluster.node.LocalCluster;
+import io.lumeo.cluster.node.NodeConfiguration;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.nbd.server.NbdServer;
+import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.Nightly;
+import io.lumeo.testing.rig.Launcher;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Mounts volumes over TLS, from a network namespace that is connected to the server's by a veth
+/// pair. Needs root.
+@Tag("service")
+@Tag("nbd")
+@Tag("server")
+class RemoteMountIT {
+  private static final String FUNCTIONS =
+      """
+      export PATH='%s':$PATH:/usr/sbin net=%s uri=nbds://192.0.2.1/v
+      on() { side=$1; shift; nsenter --net=/run/netns/$net-$side "$@"; }
+      server() { on s lumeo "$@" --dir pool; }
+      client() { on c lumeo "$@"; }
+      refused() { text=$1; shift; if "$@" >error 2>&1; then exit 1; fi; cat error >&2; grep -q -e "$text" error; }
+      link() { for it in s c; do on $it iptables $1 INPUT -i eth -j DROP; done; }
+      set -x
+      """;
+
+  private final String net = "lumeo-" + UUID.randomUUID();
+  @TempDir private Path scratch;
+  private ExternalTool.Background server;
+
+  @BeforeEach
+  void connect() {
+    sh(
+        """
+        ip netns add $net-s; ip netns add $net-c
+        ip link add eth netns $net-s type veth peer eth netns $net-c
+        on s ip address add 192.0.2.1/24 dev eth; on c ip address add 192.0.2.2/24 dev eth
+        for it in s c; do on $it ip link set lo up; on $it ip link set eth up; done
+        """);
+  }
+
+  @AfterEach
+  void disconnect() {
+    try {
+      sh("for it in one two; do ! findmnt $it || client volume umount ./$it --force; done");
+    } finally {
+      if (server != null) {
+        server.close();
+      }
+      sh(
+          "for it in s c; do kill -KILL $(ip netns pids $net-$it) || true; ip netns delete $net-$it; done");
+    }
+  }
+
+  @Test
+  void mountIsProtectedThroughARestartAndFencedByATakeover() throws IOException {
+    mountPoolVolume();
+    assertThat(
+            sh(
+                "echo kept >one/f; sync -f one; server snapshot create v s 2>&1; server volume list"))
+        .contains("only crash-consistent", "attached by web@");
+
+    server.kill();
+    sh("refused 'attached by web@' server snapshot rollback v@s -y");
+    startServer();
+    sh(
+        """
+        refused 'not permitted' qemu-io -f raw -c 'write 0 4k' 'nbd+unix:///v?socket=pool/nbd.sock'
+        echo more >>one/f; sync -f one
+        server volume grant v --client spare --credentials spare
+        refused 'attached by web@.*--take-over' client volume mount $uri two --credentials spare
+        client volume mount $uri two --credentials spare --take-over
+        grep -x more two/f
+        refused error dd if=/dev/zero of="$(findmnt -no SOURCE one)" bs=4k count=1 oflag=direct
+        umount two
+        while server volume list | grep 'attached by'; do sleep 1; done
+        server snapshot rollback v@s -y
+        """);
+    assertThat(server.output()).contains("'v' is attached by web@");
+  }
+
+  @Test
+  @Nightly
+  void mountSurvivesAMinuteWithoutNetworkAndAServerThatVanishes() throws IOException {
+    mountPoolVolume();
+    sh(
+        """
+        head -c 20M /dev/urandom >data
+        link -A
+        dd if=data of=one/f bs=1M conv=fsync & writer=$!
+        sleep 60
+        refused 'attached by web@' server volume rename v w
+        refused 'attached by web@' server volume delete v -y
+        refused 'attached by web@' server volume resize v 100M -y
+        refused 'attached by web@' server volume mount v two
+        link -D
+        wait $writer
+        dd if=one/f bs=1M iflag=direct | cmp - data
+        """);
+
+    // The server's kernel acknowledges a request, and then forgets the connection without a word.
+    sh(
+        """
+        kill -STOP %1$d
+        (dd if=one/f bs=4k count=1 iflag=direct && touch finished) >/dev/null 2>&1 &
+        until on s ss -Htnp state established | grep '^[1-9].*java'; do sleep 1; done
+        sleep 1; link -A; kill -KILL %1$d; sleep 1; link -D
+        """
+            .formatted(server.pid()));
+    startServer();
+    sh("until [ -e finished ]; do sleep 1; done");
+  }
+
+  @Test
+  @Nightly
+  void mountGrowsAndIsReadByOthersAndReleasedByTheServer() throws IOException {
+    mountPoolVolume();
+    assertThat(
+            sh(
+                """
+                echo kept >one/f; sync -f one
+                server volume resize v 800M
+                until [ $(df -m --output=size one | tail -1) -gt 700 ]; do sleep 1; done
+                sync -f one
+                server volume grant v --client reader --credentials reader --read-only
+                on c mount.lumeo $uri two -o credentials=$PWD/reader
+                grep -x kept two/f; findmnt -O ro two
+                server volume show v
+                """))
+        .contains("web@", "reader@");
+    sh(
+        """
+        refused 'attached by .*--force' server volume detach v
+        server volume detach v --force
+        server volume delete v -y
+        """);
+  }
+
+  @Test
+  @Nightly
+  void failuresSayWhatToCorrect() throws IOException {
+    startServer();
+    sh(
+        """
+        server volume grant vol0 --client web --credentials web
+        try() { refused "$1" client volume mount "$2" one --credentials "$3"; }
+        openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=x -keyout key -out cert
+        cp -r web ca; cp cert ca/ca-cert.pem
+        cp -r web forged; cp cert forged/client-cert.pem; cp key forged/client-key.pem
+        try 'cannot read .*client-cert.pem' $uri missing
+        try 'was not issued by the CA' $uri ca
+        try 'no certificate from this server.*of a grant' $uri forged
+        try "no access to 'v'" $uri web
+        try 'cannot reach 192.0.2.1:1:' nbds://192.0.2.1:1/v web
+        refused 'does not match that address' on s lumeo volume mount nbds://127.0.0.9/v one --credentials web
+        """);
+  }
+
+  /// The cluster runs in this process, so its clients use the loopback address.
+  @Test
+  @Nightly
+  void mountOfAClusterVolumeSurvivesItsGatewayAndMovesToAnother() throws IOException {
+    try (var cluster = InProcessCluster.start(scratch.resolve("cluster"), 1, 3, 2)) {
+      var first = LocalCluster.randomLoopback();
+      var second = LocalCluster.randomLoopback();
+      restartGateway(cluster, "gateway-1", first);
+      restartGateway(cluster, "gateway-2", second);
+      var settings =
+          "export LUMEO_DIR=$PWD/cluster; first=nbds://%s/v second=nbds://%s/v\n"
+              .formatted(first, second);
+      sh(
+          settings
+              + """
+              lumeo volume create v 400M
+              for it in web spare; do lumeo volume grant v --client $it --credentials $it; done
+              lumeo volume mount $first one --credentials web --fs xfs
+              """);
+      restartGateway(cluster, "gateway-1", first);
+      sh(
+          settings
+              + """
+              lumeo volume list | grep 'attached by web@'
+              refused 'attached by web@' lumeo volume delete v -y
+              refused 'attached by web@' lumeo volume mount $second two --credentials spare
+              lumeo volume resize v 800M
+              until [ $(df -m --output=size one | tail -1) -gt 700 ]; do sleep 1; done
+              echo kept >one/f; sync -f one
+              lumeo volume mount $second two --credentials spare --take-over
+              grep -x kept two/f
+              refused error dd if=/dev/zero of="$(findmnt -no SOURCE one)" bs=4k count=1 oflag=direct
+              lumeo volume umount $first; lumeo volume umount $second
+              lumeo volume delete v -y
+              """);
+    }
+  }
+
+  private static void restartGateway(InProcessCluster cluster, String name, String host)
+      throws IOException {
+    var node = cluster.layout().node(name);
+    var role =
+        JsonRecordMapper.with(
+            (NodeConfiguration.GatewayConfig) node.role(),
+            "nbdAddress",
+            new InetSocketAddress(host, NbdServer.DEFAULT_PORT));
+    cluster.stop(name);
+    cluster.start(JsonRecordMapper.with(node, "role", role));
+    cluster.awaitReady();
+  }
+
+  private void mountPoolVolume() throws IOException {
+    startServer();
+    sh(
+        """
+        server volume create v 400M
+        server volume grant v --client web --credentials web
+        client volume mount $uri one --credentials web --fs xfs
+        """);
+  }
+
+  private void startServer() throws IOException {
+    var ready = scratch.resolve("pool/server.json");
+    if (server != null) {
+      server.close();
+    }
+    Files.deleteIfExists(ready);
+    server =
+        ExternalTool.named("nsenter")
+            .with(Launcher.OPTIONS_VARIABLE, Launcher.SHORT_LIVED)
+            .start(
+                "--net=/run/netns/" + net + "-s",
+                Launcher.path(),
+                "up",
+                scratch.resolve("pool"),
+                "--nbd",
+                "0.0.0.0:10809",
+                "--rest",
+                "0",
+                "--verbose");
+    server.await(() -> Files.exists(ready));
+  }
+
+  private String sh(String script) {
+    return ExternalTool.named("env")
+        .within(Duration.ofMinutes(5))
+        .run(
+            "-C",
+            scratch,
+            "sh",
+            "-ec",
+            FUNCTIONS.formatted(Path.of(Launcher.path()).getParent(), net) + script)
+        .expectSuccess()
+        .stdout();
+  }
+}
