@@ -139,3 +139,26 @@ for (const system of ['local', 'archive']) {
     await visit.end();
   });
 }
+
+test('a client is granted a volume, renewed and revoked', async ({ browser }) => {
+  const visit = await Visit.signedIn(browser, 'administrator');
+  const { page } = visit;
+  const dialog = page.getByRole('dialog');
+  await visit.go('/volumes/local/wiki');
+  await page.getByRole('button', { name: 'Grant access' }).click();
+  await dialog.getByLabel('Name').fill('web1');
+  await visit.confirm('Grant access');
+  const saved = page.waitForEvent('download');
+  await page.getByRole('button', { name: 'client-cert.pem' }).click();
+
+  await page.getByRole('button', { name: 'Renew: web1' }).click();
+  await dialog.getByLabel('client-cert.pem').setInputFiles(await (await saved).path());
+  await visit.confirm('Renew');
+  await page.getByRole('button', { name: 'client-key.pem' }).waitFor({ state: 'detached' });
+
+  await page.getByRole('button', { name: 'Revoke: web1' }).click();
+  await dialog.getByLabel('Type “web1” to confirm').fill('web1');
+  await visit.confirm('Revoke');
+  await page.getByText('No grants').waitFor();
+  await visit.end();
+});

@@ -67,9 +67,13 @@ export async function begin(method: Method, path: string, body?: unknown): Promi
   return answer.status === 202 ? answer.body : null;
 }
 
-/** Saves the response as a file. Its type is fixed here, so that no browser renders it. */
+/** Saves the response as a file. */
 export async function download(path: string, body: unknown, name: string): Promise<void> {
-  const content = await (await send('POST', path, body, {})).blob();
+  save(await (await send('POST', path, body, {})).blob(), name);
+}
+
+/** Saves a file. Its type is fixed here, so that no browser renders it. */
+export function save(content: Blob | string, name: string): void {
   const href = URL.createObjectURL(new Blob([content], { type: 'application/octet-stream' }));
   Object.assign(document.createElement('a'), { href, download: name }).click();
   window.setTimeout(() => URL.revokeObjectURL(href), 60_000); // Safari reads it after the click

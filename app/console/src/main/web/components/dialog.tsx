@@ -159,6 +159,12 @@ export function Choice<T extends string | number>({ value, onChange, of, ...fiel
   );
 }
 
+/** A file chooser that reports the file's text, or null if none is chosen. */
+export function TextFileField({ onChange, ...field }: Omit<InputProps<string | null>, 'value'>) {
+  const read = async (file: File | undefined): Promise<void> => onChange(file ? await file.text() : null);
+  return <Field {...field}>{(id, about) => <input id={id} aria-describedby={about} type="file" onChange={(event) => void read(event.target.files?.[0])} />}</Field>;
+}
+
 export function Check({ label, value, onChange }: InputProps<boolean>) {
   return (
     <label className="check">

@@ -20,6 +20,7 @@ import { VolumeBackups } from './backups.tsx';
 import { Clone, Delete, GrowVolume, Rename, RollBack, SetIoLimits, SetReplicas, SetTags, Simple, TakeSnapshot, canGrow, canSnapshot, replicaOptions } from './changes.tsx';
 import { SpaceExplanation, canExplain } from './explanation.tsx';
 import { FileSystemSection } from './file-system.tsx';
+import { Grants } from './grants.tsx';
 import { RetentionSection } from './retention.tsx';
 import { MoveButton, Moving } from './migration.tsx';
 import { CreatePolicy } from './policies.tsx';
@@ -115,6 +116,7 @@ function Details({ volume, all }: Of & { all: Located<Volume>[] }) {
       {system && <Recovery system={system} snapshots={snapshots} />}
       {volume.isSnapshot && <RetentionSection snapshot={volume} />}
       {system && <Access volume={volume} system={system} />}
+      {!volume.isSnapshot && <Grants volume={volume} />}
       <ForecastCharts uuid={volume.uuid} />
       <Properties volume={volume} />
     </>
@@ -184,7 +186,7 @@ function Access({ volume, system }: Of & { system: System }) {
   const { t } = useMessages();
   const address = addressOf(system, volume);
   const served = useResource<Export[]>(system.served ? at(system.name, 'exports') : null).data?.find(({ name }) => name === volume.storedName);
-  const endpoint = served?.tcpUri ?? volume.address;
+  const endpoint = served?.tcpUri?.startsWith('nbd:') ? served.tcpUri : volume.address;
   return (
     <Section title={t.volumes.access}>
       <Facts>

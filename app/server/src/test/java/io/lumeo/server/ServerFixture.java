@@ -161,7 +161,7 @@ final class ServerFixture implements AutoCloseable {
   }
 
   /// Sends an owner request that must succeed, retrying on conflicts with the agent.
-  private Reply create(String method, String path, String body, String... more)
+  Reply create(String method, String path, String body, String... more)
       throws IOException, InterruptedException {
     var reply = own(method, path, body, more);
     while (reply.status() == 409) {

@@ -115,6 +115,8 @@ class ThirdPartyDriverTest {
     lumeo("snapshot create rack:books@monday");
     var before = rack().applied();
 
+    assertThat(refused("volume grant rack:books --client web1"))
+        .contains("cannot grant volumes to clients");
     assertThat(refused("snapshot rollback rack:books@monday --yes"))
         .contains("rack does not support roll-back");
     assertThat(refused("volume trim rack:books")).contains("rack does not support trim");

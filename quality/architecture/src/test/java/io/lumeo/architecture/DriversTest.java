@@ -33,10 +33,11 @@ class DriversTest {
     onlyKnownTo("pools.PoolStorageSystem", DRIVERS + "|benchmarks\\..*");
   }
 
+  /// Pools share the NBD certificates with the cluster.
   @Test
   void onlyItsOwnCommandsAndResourcesKnowTheCluster() {
     onlyKnownTo(
-        "cluster\\..*",
+        "cluster\\.(?!network.Nbd(ClientCertificate|ServerDirectory)).*",
         "(cluster|cli.cluster|service.cluster|s3|fuse|server|benchmarks|simulation|testing)\\..*|rest.operations.(Cluster|ObjectStorage)Endpoints");
   }
 

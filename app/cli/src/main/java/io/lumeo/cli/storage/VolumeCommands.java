@@ -302,7 +302,7 @@ final class VolumeCommands {
 
     var spec = new ClientGrantSpec(grantee.client, readOnly, renew, validFor, null);
     var result = new ClientGrantService(context).grant(address, spec, credentials);
-    if (context.dryRun()) {
+    if (options.isDryRun()) {
       return session.print(options, result.change());
     }
     var printer = session.printer(options);

@@ -44,8 +44,12 @@ record NbdClientTrustManager(List<X509Certificate> authorities, InstantSource cl
     throw new CertificateException("only clients are trusted");
   }
 
+  /// Names only Lumeo's CA, so that a client of another gets an NBD error instead of a TLS alert.
+  /// If the JDK names any CA under TLS 1.3, GnuTLS 3.7 withholds an RSA certificate.
   @Override
   public X509Certificate[] getAcceptedIssuers() {
-    return authorities.toArray(X509Certificate[]::new);
+    return authorities.stream()
+        .filter(ca -> NbdCertificateAuthority.issuerOf(ca).isPresent())
+        .toArray(X509Certificate[]::new);
   }
 }

@@ -18,6 +18,7 @@ import io.lumeo.cluster.protocol.status.NbdTlsListener;
 import io.lumeo.nbd.server.NbdServer;
 import io.lumeo.s3.S3Server;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.URLEncoder;
 import java.net.UnixDomainSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -124,8 +125,11 @@ final class GatewayBootstrap implements NodeHealthReporter {
     if (directory.usesExternalCa()) {
       tls.refresh();
     }
-    loop.execute(() -> advertise(loop, gateway, NbdServerNames.advertised(tcp, names), directory));
-    return server.listen(tcp).tls(tls).start();
+    var started = server.listen(tcp).tls(tls).start();
+    var address =
+        NbdServerNames.advertised((InetSocketAddress) started.addresses().getLast(), names);
+    loop.execute(() -> advertise(loop, gateway, address, directory));
+    return started;
   }
 
   /// Repeats, because an administrator may replace the certificate.

@@ -1,12 +1,14 @@
 package io.lumeo.nbd.server;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.common.Sha256;
 import io.lumeo.nbd.NbdGrant;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -25,8 +27,14 @@ record RestrictedClient(String description, Set<String> principals) {
 
   /// The key identifies the client. Its name could be given to another client after a revocation.
   static RestrictedClient of(X509Certificate certificate) {
-    return new RestrictedClient(
-        "this certificate", Set.of("key:" + Sha256.hex(certificate.getPublicKey().getEncoded())));
+    try {
+      var hash =
+          MessageDigest.getInstance("SHA-256").digest(certificate.getPublicKey().getEncoded());
+      return new RestrictedClient(
+          "this certificate", Set.of("key:" + HexFormat.of().formatHex(hash)));
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("this JDK has no SHA-256", e);
+    }
   }
 
   /// Selects this client's grants that have not expired.

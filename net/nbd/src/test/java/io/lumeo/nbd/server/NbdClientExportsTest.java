@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.StorageException;
+import io.lumeo.nbd.NbdGrant;
 import io.lumeo.nbd.TestExports;
 import io.lumeo.nbd.client.NbdClient;
 import java.io.IOException;
@@ -93,6 +94,25 @@ class NbdClientExportsTest {
         assertThatThrownBy(() -> exports.open(name)).isInstanceOf(StorageException.Denied.class);
       }
       assertThat(server.exports.openedCount()).isZero();
+    }
+  }
+
+  @Test
+  void groupGrantKeepsTheConnectionOfARevokedUser() throws IOException {
+    var owner = Files.readAttributes(directory, PosixFileAttributes.class);
+    var user = new NbdGrant("uuid", "disk", "user:" + owner.owner().getName(), "user", false, null);
+    var group =
+        new NbdGrant("uuid", "disk", "group:" + owner.group().getName(), "group", false, null);
+    try (var server = NbdServerFixture.ofMemory()) {
+      server.exports.setGrants(user, group);
+      var exports =
+          new NbdClientExports(
+              server.server, new UnixDomainPrincipal(owner.owner(), owner.group()));
+      exports.open("disk").close();
+
+      assertThat(exports.grant()).contains(user);
+      assertThat(exports.isStillGranted(user, List.of(group))).isTrue();
+      assertThat(exports.isStillGranted(user, List.of())).isFalse();
     }
   }
 }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.MemoryDevice;
-import io.lumeo.common.Sha256;
 import io.lumeo.nbd.NbdGrant;
 import io.lumeo.nbd.NbdLimits;
 import io.lumeo.nbd.RawNbdClient;
@@ -21,8 +20,10 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.KeyStore;
+import java.security.MessageDigest;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.Random;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -270,6 +271,28 @@ class NbdTlsTest {
   }
 
   @Test
+  void revocationEndsAHandshakeThatHasTheExportOpen() throws IOException {
+    try (var client = RawNbdClient.negotiating(required)) {
+      client.startTls(trusted.context(), "TLSv1.3");
+      client.option(NbdProtocol.OPT_STRUCTURED_REPLY);
+      client.option(
+          NbdProtocol.OPT_SET_META_CONTEXT,
+          RawNbdClient.contexts("disk", NbdProtocol.BASE_ALLOCATION));
+      exports.setGrants();
+      client.assertDisconnected();
+    }
+  }
+
+  @Test
+  void onlyGrantedExportsAreListed() throws IOException {
+    exports.with("other", new MemoryDevice(SIZE));
+    try (var client = RawNbdClient.negotiating(required)) {
+      client.startTls(trusted.context(), "TLSv1.3");
+      assertThat(client.option(NbdProtocol.OPT_LIST)).as("one export and the end").hasSize(2);
+    }
+  }
+
+  @Test
   void expiredGrantIsRefusedWithTheDate() throws Exception {
     exports.setGrants(grant(false, Instant.EPOCH));
 
@@ -283,6 +306,13 @@ class NbdTlsTest {
             .getCertificate("key")
             .getPublicKey();
     return new NbdGrant(
-        "uuid", "disk", "key:" + Sha256.hex(key.getEncoded()), "client web1", readOnly, expires);
+        "uuid",
+        "disk",
+        "key:"
+            + HexFormat.of()
+                .formatHex(MessageDigest.getInstance("SHA-256").digest(key.getEncoded())),
+        "client web1",
+        readOnly,
+        expires);
   }
 }

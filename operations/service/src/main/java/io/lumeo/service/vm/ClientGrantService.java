@@ -10,6 +10,7 @@ import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
+import io.lumeo.service.cluster.RemoteAccessPoint;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
@@ -145,7 +146,7 @@ public record ClientGrantService(ServiceContext context) {
             context,
             address.system(),
             names -> changes(names, names.volume(address.path()), grant, spec.renew()));
-    if (point.addresses().isEmpty()) {
+    if (!point.isReachable()) {
       context.warn(notListening(point));
     }
     return new ClientGrantResult(
@@ -307,7 +308,7 @@ public record ClientGrantService(ServiceContext context) {
   }
 
   private static String notListening(RemoteAccessPoint point) {
-    return "no running server offers NBD over TCP; " + point.howToListen();
+    return "no running server offers NBD to other machines; " + point.howToListen();
   }
 
   /// A key without a certificate may be waiting for one from an external CA.

@@ -6,6 +6,7 @@ import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
+import io.lumeo.service.cluster.RemoteAccessPoint;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;

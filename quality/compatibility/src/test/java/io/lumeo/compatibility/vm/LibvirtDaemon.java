@@ -57,6 +57,7 @@ public final class LibvirtDaemon implements AutoCloseable {
       remember_owner = 0
       namespaces = []
       cgroup_controllers = []
+      nbd_tls_x509_cert_dir = "/etc/libvirt/nbd"
       """;
 
   /// The release of libvirt and QEMU.
@@ -90,6 +91,7 @@ public final class LibvirtDaemon implements AutoCloseable {
         release == Release.INSTALLED ? Path.of("/usr") : initramfs.resolve("../../usr").normalize();
     var id = UUID.randomUUID();
     var etc = Files.createDirectories(directory.resolve("etc"));
+    Files.createDirectories(etc.resolve("nbd"));
     Files.writeString(etc.resolve("qemu.conf"), QEMU_SETTINGS);
     Files.writeString(
         etc.resolve("libvirtd.conf"),
@@ -117,6 +119,11 @@ public final class LibvirtDaemon implements AutoCloseable {
   /// Lets QEMU's user reach the sockets below a test's directory, which JUnit creates private.
   public static void allowTraversal(Path directory) throws IOException {
     Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx--x--x"));
+  }
+
+  /// The directory with the credentials for NBD over TLS.
+  public Path nbdCredentials() {
+    return directory.resolve("etc/nbd");
   }
 
   /// The connection URI, for `virsh --connect`.

@@ -1,4 +1,4 @@
-package io.lumeo.service.vm;
+package io.lumeo.service.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -17,20 +17,24 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/// The NBD ports and the certificate authority of a pool or cluster.
+/// The NBD ports and the certificate authority of a cluster, or of a pool, which uses the same CA
+/// code.
 ///
 /// @param addresses the `host:port` of each running server
 /// @param authorityUuid empty if a pool has no CA yet
 /// @param usesExternalCa whether the servers have certificates from the administrator's CA
 /// @param howToListen the instruction for a system without addresses
-record RemoteAccessPoint(
+public record RemoteAccessPoint(
     List<String> addresses,
     Optional<String> authorityUuid,
     boolean usesExternalCa,
     NbdClientCertificate.Issuer issuer,
     String howToListen) {
   /// Empty for a system whose volumes Lumeo does not serve.
-  static Optional<RemoteAccessPoint> find(ManagedHost host)
+  ///
+  /// @throws StorageSystemException if no master responds
+  /// @throws IOException if a pool's CA is unreadable
+  public static Optional<RemoteAccessPoint> find(ManagedHost host)
       throws StorageSystemException, IOException {
     var cluster = host.system().extension(ClusterAdmin.class);
     if (cluster.isPresent()) {
@@ -40,19 +44,32 @@ record RemoteAccessPoint(
     return directory.isPresent() ? Optional.of(ofPool(directory.get())) : Optional.empty();
   }
 
-  static RemoteAccessPoint of(ManagedHost host) throws StorageSystemException, IOException {
+  /// Like [#find], for a system that must have one.
+  ///
+  /// @throws StorageSystemException if it has none, or no master responds
+  /// @throws IOException if a pool's CA is unreadable
+  public static RemoteAccessPoint of(ManagedHost host) throws StorageSystemException, IOException {
     return find(host)
         .orElseThrow(() ->
             new StorageSystemException.Unsupported(
-                "%s cannot serve NBD clients; copy the volume to a Lumeo pool or cluster, or use the system's own remote access"
+                "%s cannot grant volumes to clients, because Lumeo does not serve them; use the system's own remote access"
                     .formatted(host.name())));
   }
 
   /// The URI of a volume at each address.
-  List<String> uris(String volume) {
+  public List<String> uris(String volume) {
     return addresses.stream()
         .map(address -> "nbds://%s/%s".formatted(address, URLEncoder.encode(volume, UTF_8)))
         .toList();
+  }
+
+  /// Whether another machine can connect.
+  public boolean isReachable() {
+    return !addresses.stream().allMatch(RemoteAccessPoint::isLoopback);
+  }
+
+  private static boolean isLoopback(String address) {
+    return address.matches("(127\\.[\\d.]+|localhost|\\[[0:]+1]):\\d+");
   }
 
   private static RemoteAccessPoint ofCluster(ClusterAdmin cluster) throws StorageSystemException {
@@ -60,7 +77,7 @@ record RemoteAccessPoint(
     return new RemoteAccessPoint(
         listeners.stream()
             .map(NbdTlsListener::address)
-            .sorted(Comparator.comparing(address -> address.startsWith("127.")))
+            .sorted(Comparator.comparing(RemoteAccessPoint::isLoopback))
             .distinct()
             .toList(),
         Optional.of(cluster.authorityUuid()),

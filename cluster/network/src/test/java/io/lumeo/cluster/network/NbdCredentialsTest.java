@@ -1,0 +1,200 @@
+package io.lumeo.cluster.network;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.cluster.protocol.JoinRequest;
+import io.lumeo.cluster.protocol.PeerIdentity;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+class NbdCredentialsTest {
+  private static final Duration DAY = Duration.ofDays(1);
+
+  @TempDir Path dir;
+  private Instant now = Instant.now();
+  private boolean isAvailable = true;
+
+  private NbdServerDirectory pool() {
+    return NbdServerDirectory.in(dir);
+  }
+
+  @Test
+  void renewalKeepsTheKeyAndTheOldCertificateUsable() throws Exception {
+    assertThat(pool().authorityUuid()).isEmpty();
+    var first = NbdClientCertificate.create("web1", DAY, pool()::issueClientCertificate);
+    var renewed =
+        NbdClientCertificate.parse(first.files().get("client-cert.pem"))
+            .renew("web1", DAY.multipliedBy(9), pool()::issueClientCertificate);
+
+    assertThat(renewed.keyHash()).isEqualTo(first.keyHash());
+    assertThat(renewed.expires()).isAfter(first.expires());
+    assertThat(renewed.files()).doesNotContainKey("client-key.pem");
+    assertThat(renewed.authorityUuid()).isPresent().isEqualTo(pool().authorityUuid());
+    now = now.plus(DAY.multipliedBy(2));
+    check(first, certificate(first, "client-cert.pem"));
+  }
+
+  @Test
+  void otherCaServerCertificateAndUnsetClockAreRefused() throws Exception {
+    var client = NbdClientCertificate.create("web1", DAY, pool()::issueClientCertificate);
+    var other = NbdClientCertificate.create("web1", DAY, NbdClientCertificate.temporaryIssuer());
+    var server =
+        PemCodec.certificate(pool().issueServerCertificate(serverRequest(PemCodec.newKeyPair())));
+
+    assertThatThrownBy(() -> check(client, certificate(other, "client-cert.pem")))
+        .isInstanceOf(CertificateException.class);
+    assertThatThrownBy(() -> check(client, server)).hasMessageContaining("client authentication");
+    assertThat(certificate(client, "client-cert.pem").getExtendedKeyUsage())
+        .as("only clientAuth")
+        .containsExactly("1.3.6.1.5.5.7.3.2");
+    now = Instant.EPOCH;
+    assertThatThrownBy(() -> check(client, certificate(client, "client-cert.pem")))
+        .hasMessageContaining("set the date");
+  }
+
+  @Test
+  void clusterAndNbdCertificatesAreNotInterchangeable() throws Exception {
+    var ca = CertificateAuthority.create(dir.resolve("ca"));
+    var node = ca.enroll(PeerIdentity.FIRST_ADMIN, dir.resolve("admin"));
+    var client =
+        NbdClientCertificate.create(
+            "admin,OU=ADMIN,O=" + ca.clusterUuid(),
+            DAY,
+            request -> ca.forNbd().issue(request, now));
+
+    assertThatThrownBy(() -> check(client, node.keyManager().getCertificateChain("0")))
+        .isInstanceOf(CertificateException.class);
+    for (var issuer : List.of(ca.certificate(), certificate(client, "ca-cert.pem"))) {
+      X509Certificate[] chain = {certificate(client, "client-cert.pem"), issuer};
+      assertThatThrownBy(() -> node.trustManager().checkClientTrusted(chain, "EC"))
+          .isInstanceOf(CertificateException.class);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void onlyGatewaysGetServerCertificatesAndAdministratorsClientOnes(PeerIdentity.Role role) {
+    var peer = new PeerIdentity(role, "node");
+
+    assertThat(
+            RpcAccessPolicy.maySend(peer, new JoinRequest.IssueNbdServerCertificate("", List.of())))
+        .isEqualTo(role == PeerIdentity.Role.GATEWAY);
+    assertThat(
+            RpcAccessPolicy.maySend(peer, new JoinRequest.IssueNbdClientCertificate("", "", DAY)))
+        .isEqualTo(role == PeerIdentity.Role.ADMIN);
+  }
+
+  @Test
+  void serverRenewsDailyAndKeepsItsCertificateWithoutTheCa() {
+    var credentials =
+        new NbdServerCredentials(
+            pool(),
+            List.of("nas.example"),
+            request -> {
+              assertThat(request.names()).contains("nas.example", "localhost", "127.0.0.1");
+              if (!isAvailable) {
+                throw new IOException("no leader");
+              }
+              return pool().issueServerCertificate(request);
+            },
+            () -> now);
+    isAvailable = false;
+    assertThatThrownBy(credentials::get).hasMessageContaining("no leader");
+
+    var first = nextDay(credentials, true);
+    assertThat(nextDay(credentials, false)).isSameAs(first);
+    assertThat(nextDay(credentials, true)).isNotSameAs(first);
+  }
+
+  @Test
+  void externalFilesAreUsedOnceKeyAndCertificateMatch() throws Exception {
+    var credentials =
+        new NbdServerCredentials(
+            pool(),
+            List.of(),
+            _ -> {
+              throw new AssertionError();
+            },
+            () -> now);
+    var keys = PemCodec.newKeyPair();
+    var chain = PemCodec.certificates(pool().issueServerCertificate(serverRequest(keys)));
+    install("server-cert.pem", PemCodec.of(chain.getFirst()));
+    install("server-key.pem", PemCodec.of(keys));
+    assertThatThrownBy(credentials::refresh).hasMessageContaining("ca-cert.pem is missing");
+    install("ca-cert.pem", PemCodec.of(chain.getLast()));
+    var first = credentials.get();
+    assertThat(pool().externalCertificateExpiry())
+        .contains(chain.getFirst().getNotAfter().toInstant());
+
+    var next = PemCodec.newKeyPair();
+    install("server-key.pem", PemCodec.of(next));
+    assertThat(credentials.get()).isSameAs(first);
+    install("server-cert.pem", pool().issueServerCertificate(serverRequest(next)));
+    assertThat(nextDay(credentials, true)).isNotSameAs(first);
+  }
+
+  @Test
+  void damagedCaIsNotReplaced() throws IOException {
+    install("authority.key", "damaged");
+
+    assertThatThrownBy(
+            () -> NbdClientCertificate.create("web1", DAY, pool()::issueClientCertificate))
+        .hasMessageContaining("authority.key cannot be used");
+    assertThatThrownBy(() -> NbdClientCertificate.parse("damaged")).hasMessageContaining("PEM");
+  }
+
+  @Test
+  void clientsAreNeverToldAWildcard() {
+    var any = new InetSocketAddress(1);
+
+    assertThat(NbdServerNames.advertised(any, NbdServerNames.including(any, List.of())))
+        .doesNotStartWith("0.")
+        .doesNotContain(":0]");
+    assertThat(NbdServerNames.advertised(any, List.of("fd00::1"))).isEqualTo("[fd00::1]:1");
+    assertThat(NbdServerNames.including(new InetSocketAddress("192.0.2.1", 1), List.of("nas")))
+        .containsExactly("nas", "192.0.2.1");
+    assertThatThrownBy(() -> NbdServerNames.validate(List.of("nas:10809")))
+        .hasMessageContaining("without a port");
+  }
+
+  private SSLContext nextDay(NbdServerCredentials credentials, boolean available) {
+    now = now.plus(DAY);
+    isAvailable = available;
+    return credentials.get();
+  }
+
+  private void install(String name, String text) throws IOException {
+    Files.writeString(Files.createDirectories(pool().path()).resolve(name), text);
+  }
+
+  private void check(NbdClientCertificate withCa, X509Certificate... chain)
+      throws GeneralSecurityException {
+    new NbdClientTrustManager(List.of(certificate(withCa, "ca-cert.pem")), () -> now)
+        .checkClientTrusted(chain, "EC");
+  }
+
+  private static X509Certificate certificate(NbdClientCertificate client, String file)
+      throws GeneralSecurityException {
+    return PemCodec.certificate(client.files().get(file));
+  }
+
+  private static JoinRequest.IssueNbdServerCertificate serverRequest(KeyPair keys) {
+    return new JoinRequest.IssueNbdServerCertificate(
+        PemCodec.of(keys.getPublic()), List.of("nas", "::1"));
+  }
+}
