@@ -22,6 +22,8 @@ export function CreateVolume({ onClose }: Closing) {
   const [chosen, setChosen] = useState('');
   const [name, setName] = useState('');
   const [size, setSize] = useState('10 GiB');
+  const [encrypted, setEncrypted] = useState(false);
+  const [keyFile, setKeyFile] = useState('');
   const [options, setOptions] = useState<Record<string, string>>({});
   const idOf = (each: Located<Pool>): string => `${each.system}:${each.uuid}`;
   const pool = chosen ? pools.find((each) => idOf(each) === chosen) : (pools.find(({ thin }) => thin) ?? pools[0]);
@@ -29,7 +31,9 @@ export function CreateVolume({ onClose }: Closing) {
   const declared = pool?.volumeOptions ?? [];
   // Omit options that were chosen for another pool.
   const given = Object.entries(options).filter(([option, value]) => value && declared.some((each) => each.name === option));
-  const body = { name, pool: pool?.uuid, sizeBytes, ...(given.length > 0 ? { options: Object.fromEntries(given) } : {}) };
+  const hostHasKey = pool?.capabilities.includes('host-encryption');
+  const encryption = encrypted ? { encrypted, ...(hostHasKey && keyFile ? { keyFile } : {}) } : {};
+  const body = { name, pool: pool?.uuid, sizeBytes, ...encryption, ...(given.length > 0 ? { options: Object.fromEntries(given) } : {}) };
   return (
     <PlanDialog
       title={t.volumes.create}
@@ -43,6 +47,8 @@ export function CreateVolume({ onClose }: Closing) {
       )}
       <TextField label={t.name} value={name} onChange={setName} />
       <TextField label={t.size} value={size} onChange={setSize} hint={t.volumes.sizeHint} error={sizeBytes ? null : t.sizeError} />
+      <Check label={t.volumes.encrypt} value={encrypted} onChange={setEncrypted} />
+      {encrypted && (hostHasKey ? <TextField label={t.volumes.keyFile} value={keyFile} onChange={setKeyFile} /> : <p>{t.volumes.keyAtMount}</p>)}
       {declared.map((option) => (
         <OptionField key={option.name} option={option} value={options[option.name] ?? option.defaultValue} onChange={(value) => setOptions({ ...options, [option.name]: value })} />
       ))}

@@ -186,6 +186,7 @@ function Access({ volume, system }: Of & { system: System }) {
   const { t } = useMessages();
   const address = addressOf(system, volume);
   const served = useResource<Export[]>(system.served ? at(system.name, 'exports') : null).data?.find(({ name }) => name === volume.storedName);
+  const needsKey = volume.isEncrypted && volume.isUnlocked === null;
   const endpoint = served?.tcpUri?.startsWith('nbd:') ? served.tcpUri : volume.address;
   return (
     <Section title={t.volumes.access}>
@@ -195,12 +196,17 @@ function Access({ volume, system }: Of & { system: System }) {
         </Fact>
         {endpoint && (
           <Fact name="QEMU">
-            <Command text={driveOf(endpoint, volume)} />
+            <Command text={needsKey ? commandOn(system, `lumeo volume export ${address}`) : driveOf(endpoint, volume)} />
           </Fact>
         )}
         {isDirectory(system) && (
           <Fact name={t.volumes.mount}>
-            <Command text={`lumeo volume mount ${address} /mnt`} />
+            <Command text={`lumeo volume mount ${address} /mnt${needsKey ? ' --key-file KEY' : ''}`} />
+          </Fact>
+        )}
+        {volume.isEncrypted && !volume.isSnapshot && (
+          <Fact name={t.volumes.changeKey}>
+            <Command text={commandOn(system, `lumeo volume change-key ${address} --key-file OLD --new-key-file NEW`)} />
           </Fact>
         )}
         {served && <Fact name={t.volumes.clients}>{served.clients.join(', ') || t.none}</Fact>}
@@ -249,6 +255,7 @@ function Properties({ volume }: Of) {
           </Fact>
         )}
         {volume.attachedBy.length > 0 && <Fact name={t.volumes.attachedBy}>{volume.attachedBy.join(', ')}</Fact>}
+        {volume.isEncrypted && <Fact name={t.volumes.encryption}>LUKS</Fact>}
         {volume.quotaBytes !== null && <Fact name={t.volumes.quota}>{bytes(volume.quotaBytes)}</Fact>}
         {limits && <Fact name={t.ioLimits.title}>{limits}</Fact>}
         <Fact name={t.created}>

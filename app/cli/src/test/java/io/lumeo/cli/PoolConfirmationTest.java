@@ -66,6 +66,7 @@ class PoolConfirmationTest {
           Map.entry("trash restore", "gone"),
           Map.entry("volume attach", "v"),
           Map.entry("volume detach", "v"),
+          Map.entry("volume change-key", "v --new-key-file key"),
           Map.entry("volume clone", "s c"),
           Map.entry("volume create", "w 1G --tag a"),
           Map.entry("volume delete", "v"),
@@ -101,6 +102,8 @@ class PoolConfirmationTest {
   /// Commands that fail for another reason when the pool is offline, or find nothing to change.
   private static final Map<String, Integer> OBJECTING =
       Map.of(
+          "volume change-key",
+          4,
           "pool create",
           11,
           "pool scrub",

@@ -433,4 +433,27 @@ class HostChangesApiTest {
         .containsEntry("commitPeriodSeconds", 30L);
     api.refused(404, "exists only for the served pool", "GET", HOST + "/exports", "");
   }
+
+  @Test
+  void serverCreatesAnEncryptedVolumeWithoutItsKey() throws Exception {
+    var volumes = "/systems/_own/volumes";
+    var body = "{\"name\": \"secret\", \"sizeBytes\": 8388608, %s}";
+    api.refused(
+        400,
+        "must not see the key",
+        "POST",
+        volumes,
+        body.formatted("\"keyFile\": \"/etc/passwd\""));
+    var encrypted = body.formatted("\"encrypted\": true");
+    var sequence =
+        object(api.ask("POST", volumes + "?dryRun=true", encrypted).get("plan")).get("sequence");
+
+    var created =
+        strings(api.ask("POST", volumes + "?sequence=" + sequence, encrypted).get("created"));
+
+    assertThat(created).hasSize(1);
+    assertThat(api.ask("GET", volumes + "/" + created.getFirst(), ""))
+        .containsEntry("isEncrypted", true);
+    assertThat(api.list("/systems/_own/snapshots")).isEmpty();
+  }
 }

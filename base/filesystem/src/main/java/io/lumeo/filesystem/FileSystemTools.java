@@ -64,22 +64,32 @@ public record FileSystemTools(ExternalToolRunner tools) {
 
   /// Creates a file system.
   ///
+  /// @param encrypted whether zeroes take space and discards do nothing
   /// @throws IOException if the device is too small, or `mkfs` fails
-  public void format(Path device, FileSystemType type) throws IOException {
+  public void format(Path device, FileSystemType type, boolean encrypted) throws IOException {
     if (SysfsBlockDevice.of(device).sizeBytes() < type.minimumBytes()) {
       throw new StorageException.InvalidArgument(
           "%s needs a volume of at least %s; grow the volume first"
               .formatted(type, HumanFormat.bytes(type.minimumBytes())));
     }
-    run(type.typeName(), List.of("mkfs." + type, "-q", device.toString()));
+    var command = new ArrayList<>(List.of("mkfs." + type, "-q"));
+    if (encrypted) {
+      // Unwritten sectors are random: they hold no stale journal, but may resemble a signature.
+      command.addAll(
+          type == FileSystemType.EXT4
+              ? List.of("-F", "-E", "nodiscard,lazy_itable_init=1,lazy_journal_init=1")
+              : List.of("-f", "-K"));
+    }
+    command.add(device.toString());
+    run(type.typeName(), command);
   }
 
   /// Creates a file system without `lost+found`, which databases and images do not expect. `e2fsck`
   /// creates it when needed.
   ///
   /// @throws IOException as for [#format]
-  public void formatEmpty(Path device, FileSystemType type) throws IOException {
-    format(device, type);
+  public void formatEmpty(Path device, FileSystemType type, boolean encrypted) throws IOException {
+    format(device, type, encrypted);
     if (type == FileSystemType.EXT4) {
       run(type.typeName(), List.of("debugfs", "-w", "-R", "rmdir lost+found", device.toString()));
     }

@@ -48,7 +48,7 @@ class FileSystemToolsIT {
   }
 
   private MountEntry mount(FileSystemType type) throws IOException {
-    tools.formatEmpty(device, type);
+    tools.formatEmpty(device, type, false);
     tools.mount(device, type.typeName(), true, mountPoint, List.of());
     return MountTable.read().of(device).getFirst();
   }
@@ -64,7 +64,7 @@ class FileSystemToolsIT {
   @Test
   void xfsIsFormattedGrownTrimmedAndSeenToFail() throws IOException {
     assertThat(tools.probe(device)).isEmpty();
-    assertThatThrownBy(() -> tools.format(device, FileSystemType.named("xfs")))
+    assertThatThrownBy(() -> tools.format(device, FileSystemType.named("xfs"), false))
         .hasMessageContaining("at least 300 MiB");
     resize("300M");
     var mount = mount(FileSystemType.XFS);
@@ -118,7 +118,7 @@ class FileSystemToolsIT {
 
   @Test
   void mountOfAnotherNamespaceIsFound() throws IOException {
-    tools.format(device, FileSystemType.EXT4);
+    tools.format(device, FileSystemType.EXT4, false);
     var process =
         new ProcessBuilder(
                 MountSandbox.inMount(

@@ -31,6 +31,14 @@ public record DeviceFileSystemInspector(HostCommandRunner host, Path directory) 
     String path() throws StorageSystemException;
   }
 
+  /// Whether a device has a LUKS header.
+  ///
+  /// @throws StorageSystemException if it cannot be probed
+  public static boolean isEncrypted(HostCommandRunner host, String device)
+      throws StorageSystemException {
+    return BlkidResult.probe(host, device).type().equals(FileSystemInfo.ENCRYPTED);
+  }
+
   /// Inspects an unencrypted device.
   ///
   /// @param writable whether the device may be modified, as a temporary clone may

@@ -159,7 +159,7 @@ final class PoolPlanner {
 
   private static Unsupported encryptionUnsupported() {
     return new Unsupported(
-        "a Lumeo pool does not encrypt; encrypt the volume where it is attached, with cryptsetup");
+        "a Lumeo pool does not encrypt or hold keys; an encrypted volume is unlocked where it is mounted");
   }
 
   private static Unsupported fileSystemResizeUnsupported() {

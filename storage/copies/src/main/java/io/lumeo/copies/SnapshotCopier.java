@@ -380,7 +380,11 @@ public final class SnapshotCopier {
         return incomplete.uuid();
       }
       targetSpace.check(proposal.delta().written());
-      return begin(beginCopyChange(request, proposal, sectors.addTo(request.tags())));
+      var tags = sectors.addTo(request.tags());
+      VolumeTags.luksHeaderBytesIn(proposal.snapshot().tags())
+          .map(VolumeTags::encrypted)
+          .ifPresent(tags::add);
+      return begin(beginCopyChange(request, proposal, tags));
     }
 
     private Optional<SnapshotCopyResult> verifyAndComplete(

@@ -41,5 +41,9 @@ public enum StorageCapability {
   /// The pool has no checksums of its own, and can be compared with those of its backups.
   SCRUB,
   /// Damaged data can be rewritten in place, also in snapshots.
-  REPAIR_DATA
+  REPAIR_DATA,
+
+  /// The pool's host encrypts volumes, with key files that it holds. The volumes of other pools are
+  /// encrypted by their clients.
+  HOST_ENCRYPTION
 }

@@ -220,6 +220,11 @@ final class BackupCommands {
               paramLabel = "N",
               description = "The partition to mount, if there are several.")
           @Nullable Integer partition,
+      @Option(
+              names = "--key-file",
+              paramLabel = "FILE",
+              description = "Key of an encrypted volume (default: those used on this host before).")
+          @Nullable Path keyFile,
       @Option(names = "--cache-size", paramLabel = "SIZE", description = CACHE_SIZE)
           @Nullable ByteSize cacheSize,
       @Mixin PasswordOptions.ReadOptions access,
@@ -230,6 +235,7 @@ final class BackupCommands {
             name,
             mountPoint,
             partition,
+            keyFile,
             () ->
                 session
                     .console()

@@ -79,6 +79,12 @@ final class BackupRestoreCommand implements Callable<Integer> {
   private @Nullable Integer partition;
 
   @Option(
+      names = "--key-file",
+      paramLabel = "FILE",
+      description = "With --file: the key of an encrypted volume.")
+  private @Nullable Path keyFile;
+
+  @Option(
       names = "--salvage",
       description = "Restore what is intact of a damaged backup, and list the lost ranges.")
   private boolean salvage;
@@ -134,6 +140,9 @@ final class BackupRestoreCommand implements Callable<Integer> {
         "--at, --from, --adopt and --volumes-only require --all");
     reject(file == null && partition != null, "--partition requires --file");
     reject(
+        file == null && keyFile != null,
+        "--key-file requires --file; a volume is restored without its key");
+    reject(
         all && (file != null || volume != null || target != null),
         "--all takes only REPOSITORY and TARGET, and neither --file nor --to");
     reject(salvage && file != null, "--salvage restores volumes, not files; omit --file");
@@ -183,7 +192,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
   private int restoreFile(LocalServiceContext context, String name, String path)
       throws StorageSystemException, IOException {
     var restored =
-        new FileBrowserService(context)
+        new FileBrowserService(context, keyFile)
             .restore(
                 new FileBrowserService.FileSource.InBackup(access.repository(repository), name),
                 partition,

@@ -1,16 +1,14 @@
 package io.lumeo.cli.pools;
 
 import io.lumeo.cli.CliConfigurationOptions;
+import io.lumeo.cli.RemoteAddressConverter;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.mount.MountService;
-import io.lumeo.service.mount.RemoteVolume;
 import io.lumeo.storage.naming.StorageAddress;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.TypeConversionException;
 
 /// The address that `volume mount` and `volume attach` take.
 final class MountSourceOptions {
@@ -18,10 +16,16 @@ final class MountSourceOptions {
   @Parameters(
       index = "0",
       paramLabel = "NAME",
-      converter = AddressConverter.class,
+      converter = RemoteAddressConverter.class,
       description =
           "The volume or snapshot: [SYSTEM:]VOLUME[@SNAPSHOT]. SYSTEM is a directory, or a configured pool or cluster. Or nbds://HOST[:PORT]/VOLUME.")
   StorageAddress address = new StorageAddress("", "");
+
+  @Option(
+      names = "--key-file",
+      paramLabel = "FILE",
+      description = "Key of an encrypted volume (default: those used on this host before).")
+  @Nullable Path keyFile;
 
   @Option(names = "--config", paramLabel = "FILE", description = CliConfigurationOptions.FILE)
   @Nullable Path configuration;
@@ -39,19 +43,5 @@ final class MountSourceOptions {
 
   MountService service(LocalServiceContext context) {
     return new MountService(context, credentials, takeOver);
-  }
-
-  /// Also accepts the address of a [RemoteVolume].
-  static final class AddressConverter implements ITypeConverter<StorageAddress> {
-    @Override
-    public StorageAddress convert(String text) {
-      try {
-        return RemoteVolume.isAddress(text)
-            ? new StorageAddress("", text)
-            : StorageAddress.parse(text);
-      } catch (IllegalArgumentException e) {
-        throw new TypeConversionException(e.getMessage());
-      }
-    }
   }
 }

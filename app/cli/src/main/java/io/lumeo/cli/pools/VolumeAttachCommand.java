@@ -1,5 +1,6 @@
 package io.lumeo.cli.pools;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.storage.StorageSystemException;
@@ -28,6 +29,11 @@ final class VolumeAttachCommand implements Callable<Integer> {
       description = "Attach read-only.")
   private boolean readOnly;
 
+  @Option(
+      names = "--no-decrypt",
+      description = "Attach the LUKS image of an encrypted volume, for cryptsetup.")
+  private boolean noDecrypt;
+
   VolumeAttachCommand(CliSession session) {
     this.session = session;
     this.change = new PoolCommandOptions.WithConfirmation(session.environment().variables());
@@ -35,10 +41,15 @@ final class VolumeAttachCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws StorageSystemException, IOException {
+    if (noDecrypt && address.keyFile != null) {
+      throw new StorageException.InvalidArgument(
+          "--no-decrypt and --key-file are mutually exclusive");
+    }
     var context =
         session.context(
             change.selector(address.configuration), change.output, change.dryRun, change.yes);
-    var attached = address.service(context).attach(address.address, readOnly);
+    var attached =
+        address.service(context).attach(address.address, readOnly, address.keyFile, !noDecrypt);
     var printer = change.output.to(session.console());
     if (attached.mount() == null) {
       return printer.dryRun("attach '%s'".formatted(attached.name()));

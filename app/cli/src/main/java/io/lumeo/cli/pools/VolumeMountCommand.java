@@ -5,6 +5,7 @@ import io.lumeo.cli.DurationConverter;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.filesystem.FileSystemType;
 import io.lumeo.service.mount.MountService;
+import io.lumeo.service.mount.PersistentMounts;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -94,6 +95,9 @@ final class VolumeMountCommand implements Callable<Integer> {
     var flags = new ArrayList<>(mountOptions);
     if (readOnly) {
       flags.add("ro");
+    }
+    if (address.keyFile != null) {
+      flags.add(PersistentMounts.KEY_FILE_OPTION + address.keyFile);
     }
     if (suid) {
       flags.add("suid");

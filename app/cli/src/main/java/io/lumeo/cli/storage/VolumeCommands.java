@@ -6,12 +6,15 @@ import io.lumeo.cli.CliChangeOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.DestructiveChangeOptions;
 import io.lumeo.cli.ExitCode;
+import io.lumeo.cli.RemoteAddressConverter;
 import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.cli.TagOptions;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.DomainSettings;
 import io.lumeo.service.SizeChange;
 import io.lumeo.service.inventory.VolumeExportService;
+import io.lumeo.service.mount.KeyChangeService;
+import io.lumeo.service.mount.RemoteVolume;
 import io.lumeo.service.vm.ClientGrantService;
 import io.lumeo.service.vm.ClientGrantSpec;
 import io.lumeo.service.vm.DiskImageService;
@@ -129,14 +132,14 @@ final class VolumeCommands {
 
   /// Encryption options, which must be given together.
   static final class Encryption {
-    @Option(names = "--encrypt", required = true, description = "Encrypt the volume with LUKS2.")
+    @Option(names = "--encrypt", required = true, description = "Encrypt the volume with LUKS.")
     boolean encrypt;
 
     @Option(
         names = "--key-file",
         required = true,
         paramLabel = "FILE",
-        description = "Key file on the host.")
+        description = "File with the key. On LVM, an absolute path on the volume's host.")
     String keyFile = "";
   }
 
@@ -443,6 +446,65 @@ final class VolumeCommands {
       return isEmpty() ? null : new TagEdit(all.isEmpty() ? null : named, add, remove);
     }
   }
+
+  @Command(
+      name = "change-key",
+      description = {
+        "Change the key of an encrypted volume; requires root.",
+        "Existing snapshots, clones and backups keep the old key. Repeat the command if it is interrupted."
+      })
+  int changeKey(
+      @Mixin CliChangeOptions options,
+      @Parameters(
+              paramLabel = "VOLUME",
+              converter = RemoteAddressConverter.class,
+              description = "The volume: [SYSTEM:][POOL/]NAME, or nbds://HOST[:PORT]/NAME.")
+          StorageAddress address,
+      @Option(
+              names = "--credentials",
+              paramLabel = "DIR",
+              description = "The certificates for an nbds:// address.")
+          @Nullable Path credentials,
+      @Option(
+              names = "--key-file",
+              paramLabel = "FILE",
+              description = "The old key. Omit it if the volume has no key yet.")
+          @Nullable Path oldKey,
+      @Option(
+              names = "--new-key-file",
+              required = true,
+              paramLabel = "FILE",
+              description = "The new key.")
+          Path newKey)
+      throws StorageSystemException, IOException {
+    var context = session.context(options);
+    if (RemoteVolume.isAddress(address.path()) == (credentials == null)) {
+      throw new StorageException.InvalidArgument(
+          "specify --credentials with an nbds:// address, and only then");
+    }
+    if (credentials == null) {
+      new KeyChangeService(context).change(address, oldKey, newKey);
+    } else {
+      new KeyChangeService(context).changeRemote(address.path(), credentials, oldKey, newKey);
+    }
+    var printer = session.printer(options);
+    if (context.dryRun()) {
+      return printer.dryRun("change the key of '%s'".formatted(address.path()));
+    }
+    printer.done(
+        "'%s' now has the key in %s%s"
+            .formatted(
+                address.path(),
+                newKey,
+                oldKey == null
+                    ? ""
+                    : "; its existing snapshots, clones and backups keep the old key"),
+        new ChangedKey(address.path(), newKey.toString()));
+    return ExitCode.OK.code();
+  }
+
+  /// The result of `change-key`.
+  record ChangedKey(String volume, String keyFile) {}
 
   @Command(name = "rename", description = "Rename a volume.")
   int rename(

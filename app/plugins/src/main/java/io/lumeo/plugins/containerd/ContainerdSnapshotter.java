@@ -115,7 +115,9 @@ public final class ContainerdSnapshotter {
                 source,
                 List.of("containerd", ownerTag),
                 IoLimitEdit.NONE,
-                new TreeMap<>()));
+                new TreeMap<>(),
+                false,
+                null));
     try {
       if (source != null && volume.sizeBytes() > source.sizeBytes()) {
         attachments.mount(volume, scratch(), null, List.of()); // which grows the file system

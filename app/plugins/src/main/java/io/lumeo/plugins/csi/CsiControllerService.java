@@ -2,6 +2,7 @@ package io.lumeo.plugins.csi;
 
 import static io.lumeo.grpc.GrpcService.error;
 import static io.lumeo.plugins.csi.CsiDriver.require;
+import static io.lumeo.service.volume.ProvisioningService.usableBytes;
 
 import com.google.protobuf.Empty;
 import io.grpc.Status.Code;
@@ -138,6 +139,7 @@ record CsiControllerService(CsiDriver driver) {
             parameters.pool(),
             parameters.tags(),
             parameters.options(),
+            parameters.encrypted(),
             parameters.ioLimits().toString(),
             source.getSnapshot().getId(),
             source.getVolume().getId()));
@@ -146,7 +148,7 @@ record CsiControllerService(CsiDriver driver) {
   /// Finishes an earlier call with the same name.
   private Volume resume(Volume existing, String fingerprint, Csi.CapacityRange range)
       throws StorageSystemException, IOException {
-    long sizeBytes = Math.max(existing.sizeBytes(), Long.parseLong(CsiTag.SIZE.of(existing)));
+    long sizeBytes = Math.max(usableBytes(existing), Long.parseLong(CsiTag.SIZE.of(existing)));
     if (!existing.tags().contains(fingerprint)
         || sizeBytes < range.getRequiredBytes()
         || exceeds(sizeBytes, range)) {
@@ -163,11 +165,11 @@ record CsiControllerService(CsiDriver driver) {
       throws StorageSystemException, IOException {
     var range = request.getCapacityRange();
     var source = source(request);
-    long sizeBytes = size(range, source == null ? DEFAULT_BYTES : source.sizeBytes());
-    if (source != null && sizeBytes < source.sizeBytes()) {
+    long sizeBytes = size(range, source == null ? DEFAULT_BYTES : usableBytes(source));
+    if (source != null && sizeBytes < usableBytes(source)) {
       throw error(
           Code.OUT_OF_RANGE,
-          "the source has %d bytes; request at least that size".formatted(source.sizeBytes()));
+          "the source has %d bytes; request at least that size".formatted(usableBytes(source)));
     }
     if (source == null) {
       sizeBytes = Math.max(sizeBytes, minimumBytes(request));
@@ -192,13 +194,16 @@ record CsiControllerService(CsiDriver driver) {
                   source,
                   tags,
                   parameters.ioLimits(),
-                  parameters.options()));
+                  parameters.options(),
+                  parameters.encrypted(),
+                  null));
     }
-    if (exceeds(volume.sizeBytes(), range)) {
+    if (exceeds(usableBytes(volume), range)) {
       driver.storage.delete(volume);
       throw error(
           Code.OUT_OF_RANGE,
-          "the pool rounds the size up to %d bytes; raise the limit".formatted(volume.sizeBytes()));
+          "the pool rounds the size up to %d bytes; raise the limit"
+              .formatted(usableBytes(volume)));
     }
     return volume;
   }
@@ -223,12 +228,12 @@ record CsiControllerService(CsiDriver driver) {
 
   /// Grows a volume within the overcommit limit of its storage class, if it has one.
   Volume grow(Volume volume, Csi.CapacityRange range) throws StorageSystemException, IOException {
-    long sizeBytes = size(range, volume.sizeBytes());
+    long sizeBytes = size(range, usableBytes(volume));
     var overcommit = CsiTag.OVERCOMMIT.of(volume);
     synchronized (driver) {
       if (!overcommit.isEmpty()) {
         requireCapacity(
-            pool(volume.pool()), Double.parseDouble(overcommit), sizeBytes - volume.sizeBytes());
+            pool(volume.pool()), Double.parseDouble(overcommit), sizeBytes - usableBytes(volume));
       }
       return driver.storage.grow(volume, sizeBytes);
     }
@@ -438,7 +443,7 @@ record CsiControllerService(CsiDriver driver) {
       var volume = driver.volume(request.getVolumeId());
       var grown = grow(volume, request.getCapacityRange());
       return Csi.ExpandResponse.newBuilder()
-          .setCapacityBytes(grown.sizeBytes())
+          .setCapacityBytes(usableBytes(grown))
           .setNodeExpansionRequired(true)
           .build();
     }
@@ -446,7 +451,7 @@ record CsiControllerService(CsiDriver driver) {
 
   private Csi.Volume.Builder describe(Volume volume) {
     var described =
-        Csi.Volume.newBuilder().setVolumeId(volume.uuid()).setCapacityBytes(volume.sizeBytes());
+        Csi.Volume.newBuilder().setVolumeId(volume.uuid()).setCapacityBytes(usableBytes(volume));
     driver.topology().ifPresent(described::addAccessibleTopology);
     return described;
   }

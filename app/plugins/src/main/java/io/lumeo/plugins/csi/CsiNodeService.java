@@ -2,10 +2,12 @@ package io.lumeo.plugins.csi;
 
 import static io.lumeo.grpc.GrpcService.error;
 import static io.lumeo.plugins.csi.CsiDriver.require;
+import static io.lumeo.service.volume.ProvisioningService.usableBytes;
 
 import com.google.protobuf.Empty;
 import io.grpc.Status.Code;
 import io.lumeo.filesystem.FileSystemType;
+import io.lumeo.filesystem.LuksHeaderEditor;
 import io.lumeo.grpc.GrpcService;
 import io.lumeo.grpc.generated.Csi;
 import io.lumeo.service.mount.AttachmentService;
@@ -14,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 
 /// CSI's Node service. Unpublishing, unstaging and statistics do not contact the storage system.
 record CsiNodeService(CsiDriver driver) {
@@ -22,6 +25,9 @@ record CsiNodeService(CsiDriver driver) {
   private static final int EXPAND_VOLUME = 3;
   private static final int VOLUME_CONDITION = 4;
   private static final int SINGLE_NODE_MULTI_WRITER = 5;
+
+  /// The entry of a Kubernetes secret that has the key of an encrypted volume.
+  private static final String KEY_SECRET = "encryptionKey";
 
   GrpcService service() {
     var capabilities =
@@ -50,20 +56,43 @@ record CsiNodeService(CsiDriver driver) {
     var staging = path("staging_target_path", request.getStagingTargetPath());
     CsiDriver.requireSupported(request.getVolumeCapability());
     try (var _ = driver.lock("volume_id", request.getVolumeId())) {
-      ensureStaged(request.getVolumeId(), staging, request.getVolumeCapability());
+      ensureStaged(
+          request.getVolumeId(), staging, request.getVolumeCapability(), request.getSecretsMap());
     }
   }
 
   /// Returns the device or the mounted directory.
-  private Path ensureStaged(String id, Path staging, Csi.VolumeCapability capability)
+  private Path ensureStaged(
+      String id, Path staging, Csi.VolumeCapability capability, Map<String, String> secrets)
+      throws StorageSystemException, IOException {
+    var attachments = driver.attachments;
+    var key = secrets.get(KEY_SECRET);
+    if (key == null) {
+      return ensureStaged(attachments, id, staging, capability);
+    }
+    var keyFile = Files.createTempFile(LuksHeaderEditor.MEMORY_DIRECTORY, "lumeo-secret-", "");
+    try {
+      Files.writeString(keyFile, key);
+      return ensureStaged(
+          new AttachmentService(attachments.context(), attachments.gateway(), keyFile),
+          id,
+          staging,
+          capability);
+    } finally {
+      Files.delete(keyFile);
+    }
+  }
+
+  private Path ensureStaged(
+      AttachmentService attachments, String id, Path staging, Csi.VolumeCapability capability)
       throws StorageSystemException, IOException {
     var volume = driver.volume(id);
     if (capability.hasBlock()) {
-      return driver.attachments.attachDevice(volume);
+      return attachments.attachDevice(volume);
     }
     var mount = capability.getMount();
     var type = mount.getFsType().isEmpty() ? null : FileSystemType.named(mount.getFsType());
-    driver.attachments.mount(volume, staging, type, mount.getMountFlagsList());
+    attachments.mount(volume, staging, type, mount.getMountFlagsList());
     return staging.toRealPath();
   }
 
@@ -94,7 +123,11 @@ record CsiNodeService(CsiDriver driver) {
             Code.FAILED_PRECONDITION, "staging_target_path is required; stage the volume first");
       }
       var source =
-          ensureStaged(id, path("staging_target_path", request.getStagingTargetPath()), capability);
+          ensureStaged(
+              id,
+              path("staging_target_path", request.getStagingTargetPath()),
+              capability,
+              request.getSecretsMap());
       if (mode == Csi.AccessMode.SINGLE_NODE_SINGLE_WRITER
           && driver.attachments.status(id, target).isEmpty()
           && driver.attachments.isMountedElsewhere(id, source)) {
@@ -152,7 +185,7 @@ record CsiNodeService(CsiDriver driver) {
       var volume = driver.volume(request.getVolumeId());
       var grown = new CsiControllerService(driver).grow(volume, request.getCapacityRange());
       driver.attachments.grow(grown);
-      return Csi.ExpandResponse.newBuilder().setCapacityBytes(grown.sizeBytes()).build();
+      return Csi.ExpandResponse.newBuilder().setCapacityBytes(usableBytes(grown)).build();
     }
   }
 

@@ -2,6 +2,7 @@ package io.lumeo.plugins.csi;
 
 import static io.lumeo.grpc.GrpcService.error;
 import static io.lumeo.plugins.csi.CsiDriver.require;
+import static io.lumeo.service.volume.ProvisioningService.usableBytes;
 
 import com.google.protobuf.Empty;
 import io.grpc.Status.Code;
@@ -197,9 +198,9 @@ record CsiSnapshotService(CsiDriver driver) {
   private List<Csi.MetadataResponse> ranges(
       Volume snapshot, @Nullable String base, long offset, int maxResults)
       throws StorageSystemException, IOException {
-    if (offset < 0 || offset > snapshot.sizeBytes()) {
+    if (offset < 0 || offset > usableBytes(snapshot)) {
       throw error(
-          Code.OUT_OF_RANGE, "starting_offset must be between 0 and " + snapshot.sizeBytes());
+          Code.OUT_OF_RANGE, "starting_offset must be between 0 and " + usableBytes(snapshot));
     }
     if (maxResults < 0) {
       throw error(Code.INVALID_ARGUMENT, "max_results must not be negative");
@@ -207,17 +208,21 @@ record CsiSnapshotService(CsiDriver driver) {
     var header =
         Csi.MetadataResponse.newBuilder()
             .setBlockMetadataType(Csi.MetadataResponse.Type.VARIABLE_LENGTH)
-            .setVolumeCapacityBytes(snapshot.sizeBytes())
+            .setVolumeCapacityBytes(usableBytes(snapshot))
             .build();
+    long start =
+        snapshot.sizeBytes() - usableBytes(snapshot); // the caller reads the decrypted device
     var responses =
         new SnapshotService(driver.attachments.context())
             .changes(new StorageAddress("", snapshot.uuid()), base).stream()
-                .filter(extent -> extent.end() > offset && extent.offset() < snapshot.sizeBytes())
+                .filter(extent ->
+                    extent.end() > start + offset && extent.offset() < snapshot.sizeBytes())
                 .map(extent ->
                     Csi.MetadataResponse.Block.newBuilder()
-                        .setByteOffset(extent.offset())
+                        .setByteOffset(Math.max(extent.offset(), start) - start)
                         .setSizeBytes(
-                            Math.min(extent.end(), snapshot.sizeBytes()) - extent.offset())
+                            Math.min(extent.end(), snapshot.sizeBytes())
+                                - Math.max(extent.offset(), start))
                         .build())
                 .gather(
                     Gatherers.windowFixed(
@@ -265,7 +270,7 @@ record CsiSnapshotService(CsiDriver driver) {
         .setSnapshotId(snapshot.uuid())
         .setSourceVolumeId(sourceOf(snapshot))
         .setGroupSnapshotId(CsiTag.GROUP.of(snapshot))
-        .setSizeBytes(snapshot.sizeBytes())
+        .setSizeBytes(usableBytes(snapshot))
         .setCreationTime(
             GrpcService.timestamp(Objects.requireNonNullElse(snapshot.createdAt(), Instant.EPOCH)))
         .setReadyToUse(true)

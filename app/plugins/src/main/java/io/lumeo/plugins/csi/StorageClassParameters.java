@@ -18,12 +18,14 @@ import java.util.stream.Stream;
 /// @param pool empty for the only thin pool
 /// @param tags by which policies select the volumes
 /// @param overcommit the limit of the volumes' total size, as a multiple of the pool's size
+/// @param encrypted whether nodes encrypt the volumes, with the key in their stage secret
 /// @param options all other parameters, which the pool must declare as volume options
 record StorageClassParameters(
     String pool,
     List<String> tags,
     double overcommit,
     IoLimitEdit ioLimits,
+    boolean encrypted,
     SortedMap<String, String> options) {
   private static final String DEFAULT_OVERCOMMIT = "10";
 
@@ -38,11 +40,18 @@ record StorageClassParameters(
           Code.INVALID_ARGUMENT,
           "overcommit '%s' is not a ratio; write it as 1 or 2.5".formatted(overcommit));
     }
+    var encrypted = Objects.requireNonNullElse(rest.remove("encrypted"), "false");
+    if (!encrypted.matches("true|false")) {
+      throw error(
+          Code.INVALID_ARGUMENT,
+          "encrypted '%s' is invalid; write true or false".formatted(encrypted));
+    }
     return new StorageClassParameters(
         pool,
         Stream.of(tags.split(",")).map(String::strip).filter(tag -> !tag.isEmpty()).toList(),
         Double.parseDouble(overcommit),
         IoLimitOptions.take(rest),
+        Boolean.parseBoolean(encrypted),
         rest);
   }
 }

@@ -1,5 +1,7 @@
 package io.lumeo.plugins.docker;
 
+import static io.lumeo.service.volume.ProvisioningService.usableBytes;
+
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.cli.ByteSize;
@@ -17,6 +19,7 @@ import io.lumeo.service.volume.ProvisioningService;
 import io.lumeo.service.volume.ProvisioningService.ProvisioningSpec;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -126,6 +129,11 @@ public final class DockerVolumePlugin implements HttpServer.Handler {
     var size = options.remove("size");
     var from = options.remove("from");
     var type = options.remove("fs");
+    var keyFile = options.remove("key-file");
+    if (keyFile != null && (from != null || !keyFile.startsWith("/"))) {
+      throw new StorageException.InvalidArgument(
+          "invalid option 'key-file'; give an absolute path, or omit it for a clone, which has the key of its source");
+    }
     var pool = Objects.requireNonNullElse(options.remove("pool"), "");
     var tags = new ArrayList<>(List.of(TAG));
     var ioLimits = IoLimitOptions.take(options);
@@ -138,18 +146,23 @@ public final class DockerVolumePlugin implements HttpServer.Handler {
     }
     var source = from == null ? null : storage.resolve(from);
     long sizeBytes =
-        size != null ? parseSize(size) : source == null ? DEFAULT_BYTES : source.sizeBytes();
-    if (source != null && sizeBytes < source.sizeBytes()) {
+        size != null ? parseSize(size) : source == null ? DEFAULT_BYTES : usableBytes(source);
+    if (source != null && sizeBytes < usableBytes(source)) {
       throw new StorageException.InvalidArgument(
           "%s has %s; omit 'size', or request at least that"
-              .formatted(from, HumanFormat.flooredBytes(source.sizeBytes())));
+              .formatted(from, HumanFormat.flooredBytes(usableBytes(source))));
     }
     if (source == null) {
       sizeBytes = Math.max(sizeBytes, FileSystemType.namedOrDefault(type).minimumBytes());
     }
     var existing = find(name);
     if (existing.isEmpty()) {
-      storage.create(new ProvisioningSpec(pool, name, sizeBytes, source, tags, ioLimits, options));
+      storage.create(
+          new ProvisioningSpec(
+              pool, name, sizeBytes, source, tags, ioLimits, options, keyFile != null, keyFile));
+    } else if (keyFile != null && !VolumeTags.isEncrypted(existing.get().tags())) {
+      throw new StorageException.AlreadyExists(
+          "volume '%s' exists and is not encrypted; choose another name".formatted(name));
     } else if (size != null) {
       storage.grow(existing.get(), sizeBytes); // finishes an interrupted clone
     }
@@ -206,7 +219,8 @@ public final class DockerVolumePlugin implements HttpServer.Handler {
 
   private Map<String, ?> describe(Volume volume) throws IOException {
     var status =
-        new TreeMap<String, Object>(Map.of("uuid", volume.uuid(), "sizeBytes", volume.sizeBytes()));
+        new TreeMap<String, Object>(
+            Map.of("uuid", volume.uuid(), "sizeBytes", usableBytes(volume)));
     if (volume.data() != null) {
       status.put("usedBytes", volume.data().usedBytes());
     }

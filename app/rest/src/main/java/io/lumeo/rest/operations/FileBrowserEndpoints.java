@@ -144,6 +144,6 @@ final class FileBrowserEndpoints implements EndpointGroup {
   }
 
   private FileBrowserService service(RequestContext call) throws IOException {
-    return new FileBrowserService(HttpUserInteraction.context(systems, call));
+    return new FileBrowserService(HttpUserInteraction.context(systems, call), null);
   }
 }

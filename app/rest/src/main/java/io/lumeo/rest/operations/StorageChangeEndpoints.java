@@ -194,17 +194,20 @@ record StorageChangeEndpoints(StorageSystemRegistry systems) implements Endpoint
         wanted.pool() == null
             ? onlyPool(systems.member(call.pathParam("system")).requireInventory()).uuid()
             : wanted.pool();
-    return new VolumeService(context)
-        .create(
-            new VolumeSpec(
-                address(call, pool),
-                wanted.name(),
-                requireNonNull(wanted.sizeBytes()),
-                tags,
-                wanted.keyFile(),
-                wanted.quotaBytes(),
-                wanted.externalOrigin(),
-                VolumeCreateRequest.asText(wanted.options())));
+    var spec =
+        new VolumeSpec(
+            address(call, pool),
+            wanted.name(),
+            requireNonNull(wanted.sizeBytes()),
+            tags,
+            wanted.keyFile(),
+            wanted.quotaBytes(),
+            wanted.externalOrigin(),
+            VolumeCreateRequest.asText(wanted.options()));
+    var volumes = new VolumeService(context);
+    return Boolean.TRUE.equals(wanted.encrypted())
+        ? volumes.createEncrypted(spec)
+        : volumes.create(spec);
   }
 
   private static Pool onlyPool(Inventory inventory) throws StorageSystemException {

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 /// @param pool a thin pool, or a volume group for a thick volume; optional if the system has only
 ///   one. A clone uses its origin's pool
 /// @param origin a thin snapshot or volume, or null
-/// @param keyFile the host path of the encryption key for an empty volume, or null
+/// @param keyFile the host path of the encryption key, in a pool with `host-encryption`; or null
+/// @param encrypted whether clients encrypt the volume, with the key of its first mount
 /// @param quotaBytes the limit on its pool usage, or null
 /// @param externalOrigin a host file or device that backs unwritten blocks, or null; administrators
 ///   only
@@ -23,6 +24,7 @@ public record VolumeCreateRequest(
     List<String> tags,
     @Nullable String origin,
     @Nullable String keyFile,
+    @Nullable Boolean encrypted,
     @Nullable Long quotaBytes,
     @Nullable String externalOrigin,
     @Nullable Map<String, Object> options) {
@@ -30,6 +32,9 @@ public record VolumeCreateRequest(
     if ((sizeBytes == null) == (origin == null)) {
       throw new IllegalArgumentException(
           "specify either 'sizeBytes' (for an empty volume) or 'origin' (for a clone)");
+    }
+    if (origin != null && encrypted != null) {
+      throw new IllegalArgumentException("omit 'encrypted': a clone is encrypted if its origin is");
     }
     if (origin != null && (pool != null || keyFile != null || externalOrigin != null)) {
       throw new IllegalArgumentException(

@@ -54,7 +54,8 @@ import org.jspecify.annotations.Nullable;
 /// @param fileSystem the `blkid` type; for an encrypted volume the inner type, if visible
 /// @param mountPoint null if it is not mounted
 /// @param mountProblem why the mount is waiting or has failed, or null
-/// @param isUnlocked null if it is not encrypted
+/// @param isUnlocked null unless its host encrypts it
+/// @param isEncrypted whether its host or its clients encrypt it
 public record VolumeView(
     String system,
     String name,
@@ -99,7 +100,8 @@ public record VolumeView(
     @Nullable String mountProblem,
     @Nullable Long fileSystemSizeBytes,
     @Nullable Long fileSystemUsedBytes,
-    @Nullable Boolean isUnlocked) {
+    @Nullable Boolean isUnlocked,
+    boolean isEncrypted) {
 
   /// Returns a function that creates views of an inventory's volumes.
   public static Function<Volume, VolumeView> in(
@@ -186,7 +188,8 @@ public record VolumeView(
         fileSystem == null ? null : fileSystem.problem(),
         size(mounted),
         used(mounted),
-        isUnlocked(fileSystem));
+        isUnlocked(fileSystem),
+        isUnlocked(fileSystem) != null || VolumeTags.isEncrypted(volume.tags()));
   }
 
   private static @Nullable Boolean isUnlocked(@Nullable FileSystemInfo fileSystem) {

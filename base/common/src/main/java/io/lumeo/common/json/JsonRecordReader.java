@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The deserializer of [JsonRecordMapper]: converts a JSON tree to a value of a declared type.
 ///
-/// @param stored whether Lumeo wrote the tree: then no field may be missing, and a number may be
-///   NaN or infinite
+/// @param stored whether Lumeo wrote the tree: then only an [OmitIfNull] field may be missing, and
+///   a number may be NaN or infinite
 /// @param typeArgument the actual type for the type parameter of a generic record
 public record JsonRecordReader(boolean stored, Class<?> typeArgument) {
   static final JsonRecordReader LENIENT = new JsonRecordReader(false, Object.class);
@@ -115,7 +115,9 @@ public record JsonRecordReader(boolean stored, Class<?> typeArgument) {
     }
     var declaration = component.declaration();
     if (NULLABLE.computeIfAbsent(declaration, JsonRecordMapper::isNullable)
-        && (!stored || fields.containsKey(component.name()))) {
+        && (!stored
+            || fields.containsKey(component.name())
+            || declaration.isAnnotationPresent(OmitIfNull.class))) {
       return declaration.getType() == Optional.class ? Optional.empty() : null;
     }
     if (stored || !JsonRecordMapper.isOptional(declaration)) {

@@ -75,7 +75,10 @@ public record LvmInventoryMapper(LvmHostState state) {
         new TreeSet<>(group.tags()),
         LvmHealthEvaluator.of(group, state.settings().systemId()),
         canBeChanged(group)
-            ? EnumSet.of(StorageCapability.ADD_DEVICES, StorageCapability.EXTEND_DATA)
+            ? EnumSet.of(
+                StorageCapability.ADD_DEVICES,
+                StorageCapability.EXTEND_DATA,
+                StorageCapability.HOST_ENCRYPTION)
             : Set.of());
   }
 
@@ -157,6 +160,7 @@ public record LvmInventoryMapper(LvmHostState state) {
       capabilities.add(StorageCapability.EXTEND_DATA);
       capabilities.add(StorageCapability.EXTEND_METADATA);
       capabilities.add(StorageCapability.SCRUB);
+      capabilities.add(StorageCapability.HOST_ENCRYPTION);
       capabilities.add(StorageCapability.AUTO_EXTEND);
       if (acceptsDiscards(pool)) {
         capabilities.add(StorageCapability.TRIM);

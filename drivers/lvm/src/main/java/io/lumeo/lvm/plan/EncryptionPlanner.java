@@ -1,6 +1,7 @@
 package io.lumeo.lvm.plan;
 
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.filesystem.Cryptsetup;
 import io.lumeo.lvm.inventory.CryptMapping;
 import io.lumeo.lvm.inventory.LvmHostState.VolumeContent;
 import io.lumeo.lvm.report.LogicalVolumeRow;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// that in a volume tag, since growth and inspections need the key. Snapshots and clones share the
 /// header, and so the tag.
 public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
-  public static final String TOOL = "cryptsetup";
+  public static final String TOOL = Cryptsetup.PROGRAM;
 
   /// The LUKS2 header, which reduces the usable size.
   private static final long HEADER_BYTES = 16L << 20;
@@ -44,8 +45,7 @@ public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) 
   /// are never encrypted: that would destroy their data.
   void encrypt(String name, PlanStepCondition.CreatedVolumeKind kind, String keyFile) {
     var full = context.qualify(name);
-    var format = new ArrayList<>(List.of(TOOL, "luksFormat", "--type", "luks2", "--batch-mode"));
-    format.addAll(List.of("--key-file", keyFile, context.device(name)));
+    var format = Cryptsetup.formatCommand("luks2", keyFile, context.device(name));
     var encryption =
         LvmPlanStep.of(
                 "encrypt %s".formatted(full),
@@ -117,8 +117,7 @@ public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) 
           .step(unlockStep(volume.name(), volume.isThin(), keyFile))
           .expect("%s", describeMapping(volume.name()));
     } else {
-      var test = new ArrayList<>(List.of(TOOL, "open", "--type", "luks", "--test-passphrase"));
-      test.addAll(List.of("--key-file", keyFile, context.device(volume.name())));
+      var test = Cryptsetup.testCommand(keyFile, context.device(volume.name()));
       builder.step(LvmPlanStep.harmless("verify the key of %s".formatted(volume.fullName()), test));
     }
     return known.equals(Optional.of(keyFile))

@@ -27,6 +27,7 @@ import org.xml.sax.SAXException;
 /// @param source the device, the NBD export or the RBD image
 /// @param socket the Unix socket of the NBD server
 /// @param reconnects whether requests wait for a lost server
+/// @param encrypted whether QEMU decrypts it
 public record DomainDisk(
     String target,
     String device,
@@ -34,7 +35,8 @@ public record DomainDisk(
     String protocol,
     String source,
     String socket,
-    boolean reconnects) {
+    boolean reconnects,
+    boolean encrypted) {
   /// Parses the output of `virsh dumpxml`.
   static List<DomainDisk> parse(String xml) throws StorageSystemException {
     try {
@@ -56,7 +58,8 @@ public record DomainDisk(
                 path.evaluate("source/@protocol", disk),
                 path.evaluate("source/@dev | source/@name", disk),
                 path.evaluate("source/host/@socket", disk),
-                path.evaluateExpression("source/reconnect/@delay > 0", disk, Boolean.class)));
+                path.evaluateExpression("source/reconnect/@delay > 0", disk, Boolean.class),
+                path.evaluateExpression("count(.//encryption) > 0", disk, Boolean.class)));
       }
       return disks;
     } catch (ParserConfigurationException

@@ -62,16 +62,24 @@ public record BackupAccessService(
   /// Mounts a backup's file system read-only. Requires root.
   ///
   /// @param partition null if the volume has no partition table, or one partition
+  /// @param keyFile of an encrypted volume; null for those that this host knows
   /// @throws StorageSystemException if the repository cannot be opened or the backup does not exist
   /// @throws IOException if the backup has no such file system, or it cannot be mounted
-  public void mount(String name, Path mountPoint, @Nullable Integer partition, Runnable onReady)
+  public void mount(
+      String name,
+      Path mountPoint,
+      @Nullable Integer partition,
+      @Nullable Path keyFile,
+      Runnable onReady)
       throws StorageSystemException, IOException {
     AttachmentService.requireRoot();
     withImage(
         name,
         (device, sectorBytes) -> {
           context.requester().stop().arm();
-          var chosen = partitionOf(name, TemporaryMount.partitions(device, sectorBytes), partition);
+          var chosen =
+              partitionOf(
+                  name, TemporaryMount.partitions(device, name, sectorBytes, keyFile), partition);
           try (var _ = TemporaryMount.open(chosen, name, mountPoint)) {
             onReady.run();
             context.requester().stop().await();
@@ -93,8 +101,10 @@ public record BackupAccessService(
     }
   }
 
-  static BlockDevice partitionOf(
-      String name, NavigableMap<Integer, BlockDevice> volumes, @Nullable Integer partition)
+  static TemporaryMount.Partition partitionOf(
+      String name,
+      NavigableMap<Integer, TemporaryMount.Partition> volumes,
+      @Nullable Integer partition)
       throws StorageException {
     var chosen =
         partition == null && volumes.size() == 1

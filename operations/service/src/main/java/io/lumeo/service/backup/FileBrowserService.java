@@ -1,6 +1,5 @@
 package io.lumeo.service.backup;
 
-import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
@@ -37,7 +36,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Whoever wrote the volume controls its file system, so no path may lead through a symbolic link
 /// or `..`.
-public record FileBrowserService(ServiceContext context) {
+///
+/// @param keyFile of an encrypted volume; null for those that this host knows
+public record FileBrowserService(ServiceContext context, @Nullable Path keyFile) {
   /// The most entries in a listing.
   public static final int MAX_ENTRIES = 10_000;
 
@@ -89,7 +90,7 @@ public record FileBrowserService(ServiceContext context) {
     withImage(
         source,
         (device, sectorBytes) -> {
-          var all = TemporaryMount.partitions(device, sectorBytes);
+          var all = TemporaryMount.partitions(device, describe(source), sectorBytes, keyFile);
           all.tailMap(1)
               .forEach(
                   (number, part) -> partitions.add(new PartitionEntry(number, part.sizeBytes())));
@@ -174,7 +175,7 @@ public record FileBrowserService(ServiceContext context) {
         (device, sectorBytes) ->
             withPath(
                 source,
-                TemporaryMount.partitions(device, sectorBytes),
+                TemporaryMount.partitions(device, describe(source), sectorBytes, keyFile),
                 partition,
                 path,
                 file -> {
@@ -273,7 +274,11 @@ public record FileBrowserService(ServiceContext context) {
         source,
         (device, sectorBytes) ->
             withPath(
-                source, TemporaryMount.partitions(device, sectorBytes), partition, "/", action));
+                source,
+                TemporaryMount.partitions(device, describe(source), sectorBytes, keyFile),
+                partition,
+                "/",
+                action));
   }
 
   private static Path resolveContent(Path root, String path) throws IOException {
@@ -299,21 +304,24 @@ public record FileBrowserService(ServiceContext context) {
 
   private static void withPath(
       FileSource source,
-      NavigableMap<Integer, BlockDevice> partitions,
+      NavigableMap<Integer, TemporaryMount.Partition> partitions,
       @Nullable Integer partition,
       String path,
       PathAction action)
       throws IOException {
-    var name =
-        switch (source) {
-          case FileSource.InSnapshot(var address) -> address.toString();
-          case FileSource.InBackup(_, var backup) -> backup;
-        };
+    var name = describe(source);
     try (var mount =
         TemporaryMount.open(
             BackupAccessService.partitionOf(name, partitions, partition), name, null)) {
       action.run(resolve(mount.directory(), path));
     }
+  }
+
+  private static String describe(FileSource source) {
+    return switch (source) {
+      case FileSource.InSnapshot(var address) -> address.toString();
+      case FileSource.InBackup(_, var backup) -> backup;
+    };
   }
 
   /// The mount is read-only, so nothing can change after these checks.

@@ -138,10 +138,22 @@ final class MachineRecovery {
         results,
         programs,
         mounts,
-        preview.map(ConfigurationRecovery::missingSecrets).orElse(List.of()),
+        Stream.concat(
+                preview.map(ConfigurationRecovery::missingSecrets).orElse(List.of()).stream(),
+                missingKeyFiles())
+            .toList(),
         selection.withoutBackup(),
         lost,
         List.copyOf(nextSteps));
+  }
+
+  private Stream<String> missingKeyFiles() {
+    return selection.volumes().values().stream()
+        .flatMap(backup -> mountsOf(backup).stream())
+        .flatMap(mount -> PersistentMounts.keyFileIn(mount.options()).stream())
+        .filter(Files::notExists)
+        .map(file -> HumanFormat.sanitize(file.toString()))
+        .distinct();
   }
 
   private void reportOmissions() {

@@ -147,7 +147,7 @@ public record SnapshotDiffService(
 
   private void list(String name, BlockDevice device, int sectorBytes, Map<FileKey, String> files)
       throws IOException {
-    var partitions = TemporaryMount.partitions(device, sectorBytes);
+    var partitions = TemporaryMount.partitions(device, name, sectorBytes, null);
     int skipped = 0;
     for (var partition : partitions.entrySet()) {
       int number = partition.getKey();

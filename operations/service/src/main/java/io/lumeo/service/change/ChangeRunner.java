@@ -30,11 +30,14 @@ public final class ChangeRunner {
   private final List<ChangeResult> results = new ArrayList<>();
   private final Map<String, Boolean> confirmed = new HashMap<>();
   private @Nullable ChangeSet request;
+  private boolean dryRun;
+  private boolean checksSequence = true;
 
   private ChangeRunner(ServiceContext context, StorageSystemHandle target) {
     this.context = context;
     this.requester = context.requester();
     this.target = target;
+    this.dryRun = context.dryRun();
   }
 
   /// Builds a value from the current inventory. Called again if the pool changes concurrently.
@@ -74,6 +77,31 @@ public final class ChangeRunner {
     }
   }
 
+  /// Runs all checks of a change that the caller will make in several steps, and applies nothing.
+  ///
+  /// @throws StorageSystemException if the change is rejected
+  /// @throws IOException if the configuration is inaccessible
+  public static ChangeSetResult check(
+      ServiceContext context, StorageSystemHandle target, ChangeSet changes)
+      throws StorageSystemException, IOException {
+    var runner = new ChangeRunner(context, target);
+    runner.dryRun = true;
+    return runner.applyAll(_ -> changes);
+  }
+
+  /// Applies the last step after [#check]. The earlier steps have advanced the sequence that the
+  /// requester expects.
+  ///
+  /// @throws StorageSystemException if the change is rejected or fails
+  /// @throws IOException if the audit log cannot be written
+  public static ChangeSetResult finish(
+      ServiceContext context, StorageSystemHandle target, ChangeSet changes)
+      throws StorageSystemException, IOException {
+    var runner = new ChangeRunner(context, target);
+    runner.checksSequence = false;
+    return runner.applyAll(_ -> changes);
+  }
+
   private ChangeSetResult applyAll(InventoryFunction<ChangeSet> lookup)
       throws StorageSystemException, IOException {
     apply(inventory -> {
@@ -111,10 +139,12 @@ public final class ChangeRunner {
               progress.start();
               return isBinding;
             });
-    requester.expectedSequence().ifPresent(change::atSequence);
+    if (checksSequence) {
+      requester.expectedSequence().ifPresent(change::atSequence);
+    }
     var changes = context.changes(target.configuration()).guardedBy(this::admit);
     try (var _ = system.keepOpen()) {
-      return changes.dryRun(context.dryRun()).change(change);
+      return changes.dryRun(dryRun).change(change);
     }
   }
 

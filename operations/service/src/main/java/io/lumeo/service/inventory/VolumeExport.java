@@ -1,5 +1,6 @@
 package io.lumeo.service.inventory;
 
+import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.nbd.NbdExportPrefix;
 import io.lumeo.problem.RemedyAction;
@@ -8,19 +9,28 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.RbdAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
+import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /// A volume's export: its address and the forms that qemu and libvirt take.
 ///
 /// @param address a URI, an [RbdAddress], or the path of a block device
 /// @param qemu the value of `-drive`
 /// @param libvirt a `disk` element
-
-public record VolumeExport(String address, boolean readOnly, String qemu, String libvirt) {
+/// @param secret the UUID of the libvirt secret with the key; null if it is not encrypted
+public record VolumeExport(
+    String address,
+    boolean readOnly,
+    String qemu,
+    String libvirt,
+    @OmitIfNull @Nullable String secret) {
   private static final String SOCKET = "socket=";
 
   /// How long a guest's requests wait for a server to return. Without it they fail at once. The
@@ -36,30 +46,51 @@ public record VolumeExport(String address, boolean readOnly, String qemu, String
     if (address == null) {
       throw unreachable(target, names, volume, location);
     }
-    return of(address, volume.readOnly());
+    return of(address, volume.readOnly(), volume);
   }
 
   /// The export of a volume with this address.
-  public static VolumeExport of(String address, boolean readOnly) {
+  public static VolumeExport of(String address, boolean readOnly, Volume volume) {
+    var secret = UUID.nameUUIDFromBytes(volume.uuid().getBytes(StandardCharsets.UTF_8)).toString();
+    return create(address, readOnly, VolumeTags.isEncrypted(volume.tags()) ? secret : null);
+  }
+
+  static VolumeExport create(String address, boolean readOnly, @Nullable String secret) {
     var file = address.replaceFirst("^nbd[^:]*://[^/]*/", "$0" + NbdExportPrefix.RECONNECT);
     var drive =
-        "file=%s,%sformat=raw,if=virtio,"
+        "file=%s,%sformat=%s,if=virtio,"
             .formatted(
                 file.replace(",", ",,"),
-                isNbd(address) ? "file.reconnect-delay=" + RECONNECT_SECONDS + "," : "");
+                isNbd(address) ? "file.reconnect-delay=" + RECONNECT_SECONDS + "," : "",
+                secret == null ? "raw" : "luks,key-secret=key-" + secret);
     return new VolumeExport(
         address,
         readOnly,
         drive + (readOnly ? "readonly=on" : "discard=unmap"),
-        disk(file, readOnly));
+        disk(file, readOnly, secret),
+        secret);
   }
 
   public List<String> lines() {
     var lines =
         new ArrayList<>(List.of(address, "", "qemu:", "  -drive " + HumanFormat.shellQuote(qemu)));
+    lines.addAll(secretLines(secret));
     lines.addAll(List.of("", "libvirt:"));
     libvirt.lines().forEach(line -> lines.add("  " + line));
     return lines;
+  }
+
+  /// The lines that follow `-drive`, and give QEMU or libvirt the key of an encrypted volume.
+  public static List<String> secretLines(@Nullable String secret) {
+    return secret == null
+        ? List.of()
+        : List.of(
+            "  -object secret,id=key-%s,file=KEY_FILE".formatted(secret),
+            "",
+            "libvirt secret:",
+            "  echo '<secret private=\"yes\"><uuid>%s</uuid></secret>' | virsh secret-define /dev/stdin"
+                .formatted(secret),
+            "  virsh secret-set-value %s --file KEY_FILE --plain".formatted(secret));
   }
 
   private static StorageSystemException unreachable(
@@ -91,7 +122,7 @@ public record VolumeExport(String address, boolean readOnly, String qemu, String
 
   /// The error policy pauses the guest if the server stays away, or if libvirt is older than 9.2
   /// and ignores `reconnect`.
-  private static String disk(String address, boolean readOnly) {
+  private static String disk(String address, boolean readOnly, @Nullable String secret) {
     boolean isDevice = address.startsWith("/");
     return """
     <disk type='%s' device='disk'>
@@ -108,7 +139,11 @@ public record VolumeExport(String address, boolean readOnly, String qemu, String
                         .map(VolumeExport::source)
                         .orElseGet(() -> source(URI.create(address))))
                 .indent(2),
-            readOnly ? "  <readonly/>\n" : "");
+            (secret == null
+                    ? ""
+                    : "  <encryption format='luks'>\n    <secret type='passphrase' uuid='%s'/>\n  </encryption>\n"
+                        .formatted(secret))
+                + (readOnly ? "  <readonly/>\n" : ""));
   }
 
   /// libvirt reads no keyring: it keeps the key as a secret, here under the name in Ceph's manual.

@@ -9,6 +9,7 @@ import io.lumeo.storage.IoExceptionMapper;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import java.io.IOException;
@@ -98,6 +99,14 @@ record AttachedVolumeGuard(
   }
 
   private void requireFileSystemFits(Change.ShrinkVolume change) throws StorageSystemException {
+    if (driver
+        .basicInventory()
+        .volume(change.volume())
+        .filter(it -> VolumeTags.isEncrypted(it.tags()))
+        .isPresent()) {
+      throw new StorageSystemException.Refused(
+          "cannot shrink an encrypted volume, because the size of its content is hidden; copy its files to a smaller volume");
+    }
     if (change.sizeBytes() < FileSystemSuperblock.BYTES) {
       return;
     }

@@ -1,5 +1,9 @@
 package io.lumeo.service.mount;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.json.OmitIfNull;
+import io.lumeo.problem.RemedyAction;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// @param snapshot `VOLUME@SNAPSHOT`; null for a volume, or if it is unknown
 /// @param directory the real path of the directory of its pool or gateway; null if it has none
 /// @param owner the user who owns that directory, and thus controls the device
+/// @param decryption null to attach the volume's bytes as they are
 public record Attachment(
     String id,
     String name,
@@ -22,7 +27,19 @@ public record Attachment(
     @Nullable String directory,
     @Nullable String owner,
     Purpose purpose,
-    VolumeSource source) {
+    VolumeSource source,
+    @OmitIfNull @Nullable Decryption decryption) {
+  /// An attachment that does not decrypt.
+  public Attachment(
+      String id,
+      String name,
+      @Nullable String snapshot,
+      @Nullable String directory,
+      @Nullable String owner,
+      Purpose purpose,
+      VolumeSource source) {
+    this(id, name, snapshot, directory, owner, purpose, source, null);
+  }
 
   /// The use for which a volume is attached.
   public enum Purpose {
@@ -70,7 +87,28 @@ public record Attachment(
 
   /// Whether the volume is its own device, without a [VolumeProxy].
   boolean isDirect() {
-    return source.isDevice() && !hasOverlay();
+    return source.isDevice() && !hasOverlay() && !decrypts();
+  }
+
+  boolean decrypts() {
+    return decryption != null;
+  }
+
+  Attachment decrypted(Decryption how) {
+    return JsonRecordMapper.with(this, "decryption", how);
+  }
+
+  /// As [#decrypted], but rejects a logical volume: LVM would resize and snapshot it without its
+  /// proxy.
+  Attachment decryptedVolume(Decryption how) throws StorageException {
+    if (source.isDevice()) {
+      throw new StorageException.Unsupported(
+          "'%s' is decrypted by its host".formatted(displayName()),
+          RemedyAction.UNLOCK_VOLUME
+              .of(source.address().replaceFirst("^/dev/", ""), "FILE")
+              .withInstruction("run '{command}', and mount the device that it names"));
+    }
+    return decrypted(how);
   }
 
   /// Whether its volume is a [RemoteVolume].

@@ -12,6 +12,7 @@ import io.lumeo.service.local.PoolDirectoryLocator;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.IncompleteCopyValidator;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
@@ -36,7 +37,25 @@ record AttachmentResolver(LocalServiceContext context) {
       StorageAddress address,
       @Nullable Volume volume,
       Optional<Path> directory,
-      boolean written) {}
+      boolean written) {
+    boolean isEncrypted() {
+      return volume != null && VolumeTags.isEncrypted(volume.tags());
+    }
+
+    /// Returns a target that decrypts, if the volume is marked as encrypted or the caller has a
+    /// key.
+    Target withKey(@Nullable Path keyFile) throws StorageException {
+      if (keyFile == null && !isEncrypted()) {
+        return this;
+      }
+      return new Target(
+          attachment.decryptedVolume(Decryption.with(keyFile)),
+          address,
+          volume,
+          directory,
+          written);
+    }
+  }
 
   /// Finds a volume and its server, and activates it if necessary.
   Target resolve(StorageAddress address, Attachment.Purpose purpose, boolean readOnly)

@@ -6,6 +6,7 @@ import io.lumeo.common.RetryWindow;
 import io.lumeo.filesystem.FileSystemCommands;
 import io.lumeo.filesystem.FileSystemTools;
 import io.lumeo.filesystem.FileSystemType;
+import io.lumeo.filesystem.LuksHeaderEditor;
 import io.lumeo.filesystem.MountEntry;
 import io.lumeo.filesystem.MountTable;
 import io.lumeo.filesystem.SysfsBlockDevice;
@@ -19,6 +20,7 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.RemoteAttachmentTags;
 import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.IncompleteCopyValidator;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -37,7 +39,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param gateway the directory of this host's gateway, for cluster volumes; null for the one in
 ///   the cluster's directory
-public record AttachmentService(LocalServiceContext context, @Nullable Path gateway) {
+/// @param keyFile a temporary file with the key of an encrypted volume; null for the keys that this
+///   host knows
+public record AttachmentService(
+    LocalServiceContext context, @Nullable Path gateway, @Nullable Path keyFile) {
   private static final DeviceAttacher DEVICES = DeviceAttacher.SYSTEM;
   private static final FileSystemTools FILE_SYSTEMS = DEVICES.fileSystems();
   private static final LocalAttachmentController ATTACHMENTS = LocalAttachmentController.SYSTEM;
@@ -65,6 +70,11 @@ public record AttachmentService(LocalServiceContext context, @Nullable Path gate
       boolean readOnly,
       @Nullable FileSystemUsage usage,
       @Nullable String problem) {}
+
+  /// A service that uses the keys that this host knows.
+  public AttachmentService(LocalServiceContext context, @Nullable Path gateway) {
+    this(context, gateway, null);
+  }
 
   /// Checks that the caller can attach volumes.
   ///
@@ -94,7 +104,7 @@ public record AttachmentService(LocalServiceContext context, @Nullable Path gate
     var attachment = attachment(volume, Attachment.Purpose.MANAGED_MOUNT);
     boolean wasAttached = DEVICES.device(volume.uuid()).isPresent();
     var device = attach(volume, attachment);
-    var found = prepare(volume, device, type);
+    var found = prepare(attachment, volume, device, type);
     if (!wasAttached && !volume.readOnly()) {
       VolumeMounter.requireConsistent(attachment, device, found);
     }
@@ -108,18 +118,28 @@ public record AttachmentService(LocalServiceContext context, @Nullable Path gate
   }
 
   /// Returns the type of the file system, which a blank volume gets first.
-  private String prepare(Volume volume, Path device, @Nullable FileSystemType type)
+  private String prepare(
+      Attachment attachment, Volume volume, Path device, @Nullable FileSystemType type)
       throws StorageSystemException, IOException {
-    boolean isBlank =
-        volume.tags().contains(ProvisioningService.BLANK)
-            && (volume.data() == null || volume.data().usedBytes() == 0);
-    if ((isBlank || volume.tags().contains(FORMATTING)) && FILE_SYSTEMS.probe(device).isEmpty()) {
+    if (needsFormatting(attachment, volume, device)) {
       var storage = new ProvisioningService(context);
       storage.retag(volume, List.of(FORMATTING), List.of(ProvisioningService.BLANK));
-      FILE_SYSTEMS.formatEmpty(device, Objects.requireNonNullElse(type, FileSystemType.EXT4));
+      FILE_SYSTEMS.formatEmpty(
+          device, Objects.requireNonNullElse(type, FileSystemType.EXT4), attachment.decrypts());
       return requireFileSystem(storage.resolve(volume.uuid()), device, type);
     }
     return requireFileSystem(volume, device, type);
+  }
+
+  private static boolean needsFormatting(Attachment attachment, Volume volume, Path device)
+      throws IOException {
+    boolean isBlank = volume.tags().contains(ProvisioningService.BLANK);
+    if (isBlank && attachment.decrypts()) {
+      return DEVICES.withHeader(attachment, LuksHeaderEditor::isBlank);
+    }
+    boolean isUnwritten = volume.data() == null || volume.data().usedBytes() == 0;
+    return ((isBlank && isUnwritten) || volume.tags().contains(FORMATTING))
+        && FILE_SYSTEMS.probe(device).isEmpty();
   }
 
   private String requireFileSystem(Volume volume, Path device, @Nullable FileSystemType type)
@@ -153,11 +173,12 @@ public record AttachmentService(LocalServiceContext context, @Nullable Path gate
       throw new StorageSystemException.AlreadyExists(
           "%s is already mounted as %s, not %s".formatted(directory, mounted.get().type(), type));
     }
+    var attachment = attachment(volume, Attachment.Purpose.MANAGED_MOUNT);
     VolumeMounter.<StorageSystemException>mount(
-        attachment(volume, Attachment.Purpose.MANAGED_MOUNT),
+        attachment,
         directory,
-        withDiscards(options),
-        device -> prepare(volume, device, type),
+        attachment.decrypts() ? options : withDiscards(options),
+        device -> prepare(attachment, volume, device, type),
         context::warn);
     VolumeMounter.tryToGrow(() -> grow(volume), context::warn);
   }
@@ -309,7 +330,14 @@ public record AttachmentService(LocalServiceContext context, @Nullable Path gate
     }
     var directory =
         gateway == null ? context.locator().locate("").directory() : Optional.of(gateway);
-    return Attachment.of(volume.uuid(), volume.storedName(), null, directory, purpose, source);
+    var attachment =
+        Attachment.of(volume.uuid(), volume.storedName(), null, directory, purpose, source);
+    if (keyFile != null) {
+      return attachment.decryptedVolume(new Decryption(keyFile.toString(), true, null));
+    }
+    return VolumeTags.isEncrypted(volume.tags())
+        ? attachment.decryptedVolume(Decryption.with(null))
+        : attachment;
   }
 
   private static Path attach(Volume volume, Attachment attachment) throws IOException {
@@ -320,6 +348,7 @@ public record AttachmentService(LocalServiceContext context, @Nullable Path gate
 
   /// A server takes a moment to notice a disconnect.
   void requireNoClient(String system, Volume volume) throws StorageSystemException, IOException {
+    DEVICES.removeIfIncomplete(volume.uuid());
     var retries = new RetryWindow(Duration.ofSeconds(3), Duration.ofMillis(200));
     while (context.read(system, (storage, _) -> storage.isInUse(volume.uuid()))) {
       if (!retries.awaitNextAttempt()) {

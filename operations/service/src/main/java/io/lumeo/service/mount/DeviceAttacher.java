@@ -103,6 +103,12 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
                       device.get(),
                       attached.readOnly() ? "read-only" : "writable"));
         }
+        if (record(directory).decrypts() != wanted.decrypts()) {
+          throw new StorageException.Busy(
+              "'%s' is already attached as %s, %s decryption; detach it first"
+                  .formatted(
+                      wanted.displayName(), device.get(), wanted.decrypts() ? "without" : "with"));
+        }
         return device.get();
       }
       remove(directory);
@@ -182,18 +188,19 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
     }
   }
 
-  private void grow(Path directory, long sizeBytes) throws IOException {
+  private void grow(Path directory, long volumeBytes) throws IOException {
     var attachment = record(directory);
     var device =
         deviceOf(directory).orElseThrow(() -> new NoSuchFileException(directory.toString()));
     var disk = SysfsBlockDevice.of(device);
+    long sizeBytes = volumeBytes - (attachment.decrypts() ? unlocked(attachment).headerBytes() : 0);
     if (disk.sizeBytes() >= sizeBytes || attachment.hasOverlay()) {
       return;
     }
     var proxy = proxy(directory);
-    await(() -> attachment.source().hasGrownTo(sizeBytes));
+    await(() -> attachment.source().hasGrownTo(volumeBytes));
     if (isLoop(device)) {
-      proxy.resize(attachment.source(), sizeBytes);
+      proxy.resize(attachment, sizeBytes);
       await(() -> Files.size(proxy.file()) >= sizeBytes); // FUSE caches the size for a second
       tools.runChecked(MOUNT, List.of("losetup", "--set-capacity", device.toString()));
     } else if (isNbd(device)) {
@@ -204,6 +211,44 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
       throw new StorageException.Failed(
           "%s still has %d bytes instead of %d; try again, or unmount and mount the volume"
               .formatted(device, disk.sizeBytes(), sizeBytes));
+    }
+  }
+
+  /// The key file and the header of an attachment that decrypts.
+  ProxyEncryption.Unlocked unlocked(Attachment attachment) throws IOException {
+    return encryption(attachment).unlocked();
+  }
+
+  ProxyEncryption encryption(Attachment attachment) {
+    return new ProxyEncryption(proxy(directory(attachment.id())), attachment);
+  }
+
+  /// Works on the LUKS header of a volume, through the proxy that decrypts it or a temporary one.
+  <T> T withHeader(Attachment wanted, ProxyEncryption.HeaderFunction<T> function)
+      throws IOException {
+    var directory = directory(wanted.id());
+    try (var _ = lock(directory)) {
+      if (deviceOf(directory).isPresent()) {
+        return encryption(record(directory)).withHeader(function);
+      }
+      remove(directory);
+      try (Closeable _ = () -> remove(directory)) {
+        var attachment = JsonRecordMapper.with(wanted, "source", wanted.source().pinned());
+        save(directory, attachment);
+        proxy(directory).startWithoutExport(attachment.source());
+        return encryption(attachment).withHeader(function);
+      }
+    }
+  }
+
+  /// Stops the proxy that an interrupted command has left without a device. It keeps its volume in
+  /// use.
+  void removeIfIncomplete(String id) throws IOException {
+    var directory = directory(id);
+    try (var _ = lock(directory)) {
+      if (deviceOf(directory).isEmpty()) {
+        remove(directory);
+      }
     }
   }
 

@@ -43,6 +43,22 @@ record FileSystemChangeExecutor(
     var inventory = driver.basicInventory();
     var pool = inventory.pool(volume(inventory).pool()).orElseThrow();
     boolean trims = change instanceof Change.Trim;
+    if (trims && status.attachment().decrypts()) {
+      // Not an error, so that a policy can trim all volumes.
+      var note =
+          "'%s' is not trimmed: QEMU passes no discards through encryption"
+              .formatted(status.attachment().displayName());
+      return new Plan(
+          ids.get().text(),
+          driver.name(),
+          change,
+          pool.uuid(),
+          pool.sequence(),
+          List.of(),
+          List.of(),
+          List.of(),
+          List.of(note));
+    }
     var verb = trims ? "trim" : "grow";
     require(verb, trims ? writeObstacle() : growthObstacle());
     if (trims && pool.options() != null && "ignore".equals(pool.options().discards())) {
@@ -100,6 +116,10 @@ record FileSystemChangeExecutor(
   PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
     if (plan.change() instanceof Change.ExtendVolume extend) {
       return extend(plan, extend, progress);
+    }
+    if (plan.isEmpty()) {
+      return new PlanOutcome(
+          plan.id(), PlanOutcome.Result.UNCHANGED, List.of(uuid()), List.of(), plan.notes());
     }
     var title = plan.steps().getFirst().title();
     progress.report(title, 0, 1);

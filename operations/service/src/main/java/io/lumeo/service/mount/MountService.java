@@ -6,6 +6,7 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.filesystem.FileSystemTools;
 import io.lumeo.filesystem.FileSystemType;
 import io.lumeo.filesystem.FstabFile;
+import io.lumeo.filesystem.LuksHeaderEditor;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.client.PoolServerClient;
 import io.lumeo.service.config.ConfigurationFile;
@@ -44,7 +45,7 @@ public record MountService(
   /// The options of fstab that do not concern the file system. With `nofail`, `mount` would hide
   /// errors.
   private static final Pattern FSTAB_OPTION =
-      Pattern.compile("defaults|nofail|(no)?auto|x-.*|comment=.*|wait=.*|");
+      Pattern.compile("defaults|nofail|(no)?auto|x-.*|comment=.*|wait=.*|key-file=.*|");
 
   /// A service for the storage systems that this host manages.
   public MountService(LocalServiceContext context) {
@@ -54,7 +55,8 @@ public record MountService(
   /// How to mount a volume. Snapshots are always mounted read-only.
   ///
   /// @param fileSystem created if the volume was never written; or null
-  /// @param options as for `mount -o`; `nosuid` and `nodev` are the defaults
+  /// @param options as for `mount -o`; `nosuid` and `nodev` are the defaults. `key-file=FILE`
+  ///   decrypts the volume
   /// @param persistent whether to mount it at every boot too
   /// @param timeout how long to wait for the volume's server
   public record MountOptions(
@@ -65,6 +67,10 @@ public record MountService(
       Duration timeout) {
     boolean readOnly() {
       return options.lastIndexOf("ro") > options.lastIndexOf("rw");
+    }
+
+    @Nullable Path keyFile() {
+      return PersistentMounts.keyFileIn(options).orElse(null);
     }
   }
 
@@ -126,7 +132,8 @@ public record MountService(
               if (options.timeout().isPositive() && !RemoteVolume.isAddress(address.path())) {
                 new AttachmentResolver(context).requirePoolServer(address);
               }
-              return resolve(address, Attachment.Purpose.MOUNT, options.readOnly());
+              return resolve(address, Attachment.Purpose.MOUNT, options.readOnly())
+                  .withKey(options.keyFile());
             });
     var attachment = target.attachment();
     var mountPoint = VolumeMounter.canonical(options.mountPoint());
@@ -177,11 +184,17 @@ public record MountService(
 
   /// Attaches a volume as a plain block device, unless it is. A snapshot is read-only.
   ///
+  /// @param keyFile null for those that this host knows
+  /// @param decrypt false to attach the ciphertext of an encrypted volume
   /// @throws StorageSystemException if the volume does not exist or is in use
   /// @throws IOException if the caller is not root or declines, or it cannot be attached
-  public MountResult attach(StorageAddress address, boolean readOnly)
+  public MountResult attach(
+      StorageAddress address, boolean readOnly, @Nullable Path keyFile, boolean decrypt)
       throws StorageSystemException, IOException {
     var target = resolve(address, Attachment.Purpose.DEVICE, readOnly);
+    if (decrypt) {
+      target = target.withKey(keyFile);
+    }
     boolean isAttached =
         requireCompatible(target.attachment(), status -> status.fileSystem() == null);
     if (context.dryRun()) {
@@ -297,7 +310,12 @@ public record MountService(
   }
 
   private void persist(Target target, Path mountPoint, List<String> options) throws IOException {
-    var all = new ArrayList<>(options);
+    var all =
+        new ArrayList<>(
+            target.attachment().decrypts()
+                ? PersistentMounts.withKeyFile(
+                    options, DeviceAttacher.SYSTEM.unlocked(target.attachment()).keyFile())
+                : options);
     var configuration =
         ConfigurationFile.of(context.selector().configuration(), context.environment()).path();
     var remote = target.attachment().source().remote();
@@ -380,7 +398,12 @@ public record MountService(
   private static String fileSystem(Target target, @Nullable FileSystemType wanted, Path device)
       throws IOException {
     var name = target.attachment().displayName();
-    var signature = FILE_SYSTEMS.probe(device);
+    boolean decrypts = target.attachment().decrypts();
+    boolean written =
+        decrypts
+            ? !DeviceAttacher.SYSTEM.withHeader(target.attachment(), LuksHeaderEditor::isBlank)
+            : target.written();
+    var signature = decrypts && !written ? Optional.<String>empty() : FILE_SYSTEMS.probe(device);
     if (signature.isPresent()) {
       return requireMountable(name, signature.get(), wanted);
     }
@@ -393,7 +416,7 @@ public record MountService(
       throw new StorageException.InvalidArgument(
           "'%s' has no file system; create one with --fs ext4 or --fs xfs".formatted(name));
     }
-    if (target.written()) {
+    if (written) {
       throw new StorageException.AlreadyExists(
           "'%s' contains unrecognized data and will not be formatted".formatted(name),
           RemedyAction.ATTACH_VOLUME
@@ -401,7 +424,7 @@ public record MountService(
               .withInstruction(
                   "if the data is not needed, get a device with '{command}' and run mkfs on it"));
     }
-    FILE_SYSTEMS.format(device, wanted);
+    FILE_SYSTEMS.format(device, wanted, decrypts);
     return wanted.typeName();
   }
 
@@ -411,7 +434,8 @@ public record MountService(
     if (found.equals(FileSystemInfo.ENCRYPTED)) {
       throw new StorageException.InvalidArgument(
           "'%s' is encrypted".formatted(name),
-          attach.withInstruction("get a device with '{command}', and unlock it with cryptsetup"));
+          attach.withInstruction(
+              "get a device with '{command}', and unlock it with cryptsetup; for LUKS1, add --key-file FILE instead"));
     }
     if (found.equals("gpt") || found.equals("dos")) {
       throw new StorageException.InvalidArgument(

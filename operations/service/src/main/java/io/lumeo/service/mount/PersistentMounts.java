@@ -1,5 +1,6 @@
 package io.lumeo.service.mount;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.filesystem.ExternalToolRunner;
 import io.lumeo.filesystem.FstabFile;
 import io.lumeo.problem.RemedyAction;
@@ -24,6 +25,9 @@ public record PersistentMounts(FstabFile fstab) {
 
   /// Only for [#warningFor]. The volume is mounted by name, so that a restored one takes its place.
   private static final String UUID_OPTION = "x-lumeo.uuid=";
+
+  /// The option that names the key of an encrypted volume.
+  public static final String KEY_FILE_OPTION = "key-file=";
 
   /// The default of 90 seconds is too short for a file system check.
   private static final String TIMEOUT_OPTION = "x-systemd.mount-timeout=";
@@ -64,6 +68,35 @@ public record PersistentMounts(FstabFile fstab) {
                 directory.get().toRealPath(), Files.getOwner(directory.get()).getName());
     SYSTEM.add(address, uuid, units, mountPoint, options);
     return true;
+  }
+
+  /// The key file in the options of a mount.
+  public static Optional<Path> keyFileIn(List<String> options) {
+    return options.reversed().stream()
+        .filter(option -> option.startsWith(KEY_FILE_OPTION))
+        .findFirst()
+        .map(option -> Path.of(option.substring(KEY_FILE_OPTION.length())));
+  }
+
+  static List<String> withKeyFile(List<String> options, String keyFile) throws StorageException {
+    if (keyFile.contains(",") || keyFile.contains("\"")) {
+      throw new StorageException.InvalidArgument(
+          "fstab cannot name the key file %s; choose a path without commas and quotes"
+              .formatted(keyFile));
+    }
+    return Stream.concat(
+            options.stream().filter(option -> !option.startsWith(KEY_FILE_OPTION)),
+            Stream.of(KEY_FILE_OPTION + keyFile))
+        .toList();
+  }
+
+  /// Changes the key file in the line of a volume, if it has a line.
+  void setKeyFile(String uuid, Path keyFile) throws IOException {
+    var entry = of(uuid).orElse(null);
+    if (entry != null) {
+      fstab.put(entry.source(), entry.target(), withKeyFile(entry.options(), keyFile.toString()));
+      reloadSystemd();
+    }
   }
 
   /// The options of a line without those that belong to its machine.

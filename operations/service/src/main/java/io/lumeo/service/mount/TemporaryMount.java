@@ -5,9 +5,11 @@ import io.lumeo.block.SliceDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.filesystem.FileSystemTools;
+import io.lumeo.filesystem.LuksHeader;
 import io.lumeo.filesystem.MountEntry;
 import io.lumeo.filesystem.MountTable;
 import io.lumeo.nbd.server.TemporaryNbdServer;
+import io.lumeo.storage.content.VolumeRange;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -38,6 +40,20 @@ public final class TemporaryMount implements Closeable {
   private final Path record;
   private Path directory;
 
+  /// A partition, or a whole volume.
+  ///
+  /// @param device its bytes; those of the whole volume if that is encrypted
+  public record Partition(BlockDevice device, long sizeBytes, @Nullable Decryption decryption) {
+    private Partition slice(long offset, long lengthBytes) throws StorageException {
+      return decryption == null
+          ? new Partition(new SliceDevice(device, offset, lengthBytes), lengthBytes, null)
+          : new Partition(
+              device,
+              lengthBytes,
+              new Decryption(decryption.keyFile(), false, new VolumeRange(offset, lengthBytes)));
+    }
+  }
+
   private interface Step {
     void run(TemporaryMount mount) throws IOException;
   }
@@ -51,12 +67,20 @@ public final class TemporaryMount implements Closeable {
   /// The partitions of a device by their numbers; without a partition table, the device itself as
   /// number 0.
   ///
+  /// @param keyFile for an encrypted device; null for those that this host knows
   /// @throws IOException if the device cannot be attached or read
-  public static NavigableMap<Integer, BlockDevice> partitions(BlockDevice device, int sectorBytes)
-      throws IOException {
+  public static NavigableMap<Integer, Partition> partitions(
+      BlockDevice device, String name, int sectorBytes, @Nullable Path keyFile) throws IOException {
+    var whole =
+        new Partition(
+            device,
+            device.sizeBytes(),
+            LuksHeader.read(device).isPresent() ? Decryption.with(keyFile) : null);
     try (var attached =
         create(mount ->
-            DEVICES.attach(mount.attachment("", mount.serve(device), Attachment.Purpose.DEVICE)))) {
+            DEVICES.attach(
+                mount.attachment(
+                    name, mount.serve(device), Attachment.Purpose.DEVICE, whole.decryption())))) {
       var result =
           DEVICES
               .tools()
@@ -73,7 +97,7 @@ public final class TemporaryMount implements Closeable {
                       "-",
                       attached.device().toString()));
       // It fails on a device without a partition table.
-      var partitions = new TreeMap<Integer, BlockDevice>();
+      var partitions = new TreeMap<Integer, Partition>();
       for (var line :
           result
               .output()
@@ -83,12 +107,11 @@ public final class TemporaryMount implements Closeable {
         var fields = line.split(" ", -1);
         partitions.put(
             Integer.valueOf(fields[0]),
-            new SliceDevice(
-                device,
+            whole.slice(
                 Long.parseLong(fields[1]) * BlockDevice.SECTOR_BYTES,
                 Long.parseLong(fields[2]) * BlockDevice.SECTOR_BYTES));
       }
-      return partitions.isEmpty() ? new TreeMap<>(Map.of(0, device)) : partitions;
+      return partitions.isEmpty() ? new TreeMap<>(Map.of(0, whole)) : partitions;
     }
   }
 
@@ -97,9 +120,9 @@ public final class TemporaryMount implements Closeable {
   /// @param name of the device, for messages
   /// @param mountPoint null for a private one
   /// @throws StorageException.InvalidArgument if the device has no supported file system
-  public static TemporaryMount open(BlockDevice device, String name, @Nullable Path mountPoint)
+  public static TemporaryMount open(Partition partition, String name, @Nullable Path mountPoint)
       throws IOException {
-    return create(mount -> mount.mount(name, mount.serve(device), mountPoint));
+    return create(mount -> mount.mount(name, partition, mountPoint));
   }
 
   /// Attaches a volume read-only by its address, without mounting it.
@@ -107,7 +130,24 @@ public final class TemporaryMount implements Closeable {
   /// @throws IOException if it cannot be attached
   public static TemporaryMount attach(String address) throws IOException {
     return create(
-        mount -> DEVICES.attach(mount.attachment("", address, Attachment.Purpose.DEVICE)));
+        mount -> DEVICES.attach(mount.attachment("", address, Attachment.Purpose.DEVICE, null)));
+  }
+
+  /// Attaches the plaintext of a disposable LUKS1 block device, writable, with a key that this host
+  /// knows.
+  ///
+  /// @throws StorageException.Denied if it knows none
+  public static TemporaryMount decrypt(Path device, String name) throws IOException {
+    return create(mount ->
+        DEVICES.attach(
+            Attachment.of(
+                    mount.record.toString(),
+                    name,
+                    null,
+                    Optional.of(mount.record),
+                    Attachment.Purpose.MANAGED_MOUNT,
+                    new VolumeSource(device.toString(), false))
+                .decrypted(Decryption.with(null))));
   }
 
   /// The block device.
@@ -153,22 +193,30 @@ public final class TemporaryMount implements Closeable {
     return server.address();
   }
 
-  private Attachment attachment(String name, String address, Attachment.Purpose purpose)
+  private Attachment attachment(
+      String name, String address, Attachment.Purpose purpose, @Nullable Decryption decryption)
       throws IOException {
-    return Attachment.of(
-        record.toString(),
-        name,
-        null,
-        Optional.of(record),
-        purpose,
-        new VolumeSource(address, true));
+    var attachment =
+        Attachment.of(
+            record.toString(),
+            name,
+            null,
+            Optional.of(record),
+            purpose,
+            new VolumeSource(address, true));
+    return decryption == null ? attachment : attachment.decrypted(decryption);
   }
 
   /// The file system's author controls the modes of its files.
-  private void mount(String name, String address, @Nullable Path mountPoint) throws IOException {
+  private void mount(String name, Partition partition, @Nullable Path mountPoint)
+      throws IOException {
     directory = mountPoint == null ? directory : mountPoint;
     VolumeMounter.mount(
-        attachment(name, address, Attachment.Purpose.MANAGED_MOUNT),
+        attachment(
+            name,
+            serve(partition.device()),
+            Attachment.Purpose.MANAGED_MOUNT,
+            partition.decryption()),
         VolumeMounter.canonical(directory),
         List.of("nosuid", "nodev"),
         device -> supportedType(name, device),
@@ -184,7 +232,10 @@ public final class TemporaryMount implements Closeable {
     return type;
   }
 
-  private static void removeLeftovers() throws IOException {
+  /// Removes what killed processes have left.
+  ///
+  /// @throws IOException if that fails
+  public static void removeLeftovers() throws IOException {
     try (var records = Files.list(Files.createDirectories(RECORDS))) {
       for (var other : records.toList()) {
         var pid = String.valueOf(other.getFileName()).split("-", 2)[0];

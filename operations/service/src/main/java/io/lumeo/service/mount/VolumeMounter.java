@@ -13,10 +13,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 
 /// Attaches, checks and mounts volumes on this host, for commands, fstab and plug-ins. Requires
 /// root. Thread-safe.
@@ -131,13 +131,14 @@ final class VolumeMounter {
     if (!growsOnline && unusedBytes >= MIN_OFFLINE_GROWTH_BYTES) {
       tryToGrow(() -> FILE_SYSTEMS.growUnmountedExt(device), warnings);
     }
+    var all = new ArrayList<>(options);
+    if (!writable) {
+      all.add("ro");
+    } else if (attachment.decrypts() && type.equals("ext4")) {
+      all.addFirst("noinit_itable"); // encrypted zeroes would take 1.6% of the volume's size
+    }
     Files.createDirectories(mountPoint);
-    FILE_SYSTEMS.mount(
-        device,
-        type,
-        writable,
-        mountPoint,
-        writable ? options : Stream.concat(options.stream(), Stream.of("ro")).toList());
+    FILE_SYSTEMS.mount(device, type, writable, mountPoint, all);
     if (growsOnline && unusedBytes > 0) {
       tryToGrow(() -> ATTACHMENTS.grow(attachment.id(), 0, true), warnings);
     }

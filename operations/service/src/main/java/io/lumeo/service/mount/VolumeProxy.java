@@ -47,13 +47,25 @@ record VolumeProxy(Path directory, ExternalToolRunner tools) {
   void startFuse(Attachment attachment) throws IOException {
     Files.createFile(file());
     var export = Map.of("type", "fuse", "mountpoint", file().toString(), "allow-other", "off");
-    start(attachment, List.of(), export);
+    start(attachment, attachment.decrypts() ? nbdServer() : List.of(), export);
   }
 
   /// Starts the daemon, and returns when [#socket] is usable.
   void startNbd(Attachment attachment) throws IOException {
-    var server = List.of("--nbd-server", "addr.type=unix,addr.path=" + socket());
-    start(attachment, server, Map.of("type", "nbd", "name", ""));
+    start(attachment, nbdServer(), Map.of("type", "nbd", "name", ""));
+  }
+
+  /// Starts the daemon only for [ProxyEncryption#withHeader].
+  void startWithoutExport(VolumeSource source) throws IOException {
+    launch(source, nbdServer());
+  }
+
+  private List<String> nbdServer() {
+    return List.of("--nbd-server", "addr.type=unix,addr.path=" + socket());
+  }
+
+  private static String exportedNode(Attachment attachment) {
+    return attachment.decrypts() ? ProxyEncryption.PLAINTEXT_NODE : VOLUME_NODE;
   }
 
   boolean isRunning() throws IOException {
@@ -62,7 +74,8 @@ record VolumeProxy(Path directory, ExternalToolRunner tools) {
 
   /// Opens a new connection to the volume, because an NBD client learns the size only when it
   /// connects.
-  void resize(VolumeSource source, long sizeBytes) throws IOException {
+  void resize(Attachment attachment, long sizeBytes) throws IOException {
+    var source = attachment.source();
     var node = CLIENT_NODE + Long.toHexString(System.nanoTime());
     try (var monitor = QemuMonitor.connect(monitor())) {
       monitor.execute("blockdev-add", source.blockdev(node, isFuse()));
@@ -74,7 +87,8 @@ record VolumeProxy(Path directory, ExternalToolRunner tools) {
           monitor.execute("blockdev-del", Map.of("node-name", name));
         }
       }
-      monitor.execute("block_resize", Map.of("node-name", VOLUME_NODE, "size", sizeBytes));
+      monitor.execute(
+          "block_resize", Map.of("node-name", exportedNode(attachment), "size", sizeBytes));
     }
   }
 
@@ -104,14 +118,22 @@ record VolumeProxy(Path directory, ExternalToolRunner tools) {
             "id",
             "export",
             "node-name",
-            VOLUME_NODE,
+            exportedNode(attachment),
             "writable",
             attachment.hasOverlay() || !source.readOnly()));
-    try (var monitor = QemuMonitor.connect(monitor())) {
-      monitor.execute(
-          "blockdev-add",
-          attachment.hasOverlay() ? overlayNode(monitor) : volumeNode(source, CLIENT_NODE));
-      monitor.execute("block-export-add", export);
+    try {
+      try (var monitor = QemuMonitor.connect(monitor())) {
+        monitor.execute(
+            "blockdev-add",
+            attachment.hasOverlay() ? overlayNode(monitor) : volumeNode(source, CLIENT_NODE));
+      }
+      if (attachment.decrypts()) {
+        // Above the overlay, which therefore holds only ciphertext.
+        new ProxyEncryption(this, attachment).unlock(VOLUME_NODE);
+      }
+      try (var monitor = QemuMonitor.connect(monitor())) {
+        monitor.execute("block-export-add", export);
+      }
     } catch (IOException e) {
       kill();
       throw e;
@@ -173,7 +195,7 @@ record VolumeProxy(Path directory, ExternalToolRunner tools) {
   }
 
   /// A loop device zeroes by punching a hole, which the FUSE export of QEMU 7.2 sends as a trim.
-  private boolean isFuse() {
+  boolean isFuse() {
     return Files.exists(file());
   }
 
@@ -224,7 +246,7 @@ record VolumeProxy(Path directory, ExternalToolRunner tools) {
     return directory.resolve("pid");
   }
 
-  private Path monitor() {
+  Path monitor() {
     return directory.resolve("qmp.sock");
   }
 }

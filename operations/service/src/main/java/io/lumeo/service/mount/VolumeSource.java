@@ -250,6 +250,17 @@ public record VolumeSource(
     return options;
   }
 
+  /// As [#blockdev], for a connection beside the one that holds the claim. With the claim, its
+  /// first write would fence that one.
+  Map<String, Object> companionBlockdev(String node) throws StorageException {
+    var options =
+        new VolumeSource(address, readOnly, generation, null, remote).blockdev(node, false);
+    if (claim != null) {
+      options.computeIfPresent("export", (_, name) -> NbdExportPrefix.SHARED + name);
+    }
+    return options;
+  }
+
   /// The environment that QEMU needs: it has no options for a Ceph keyring or for partial discards.
   List<String> environment(boolean trimZeroes) {
     var variables = new ArrayList<String>();

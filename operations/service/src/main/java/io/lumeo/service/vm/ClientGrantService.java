@@ -303,6 +303,7 @@ public record ClientGrantService(ServiceContext context) {
         .map(uris ->
             RemoteVolumeExport.of(
                 uris,
+                volume,
                 grant.readOnly() || volume.readOnly(),
                 directory == null ? RemoteVolumeExport.LIBVIRT_DIRECTORY : directory));
   }

@@ -1,26 +1,27 @@
 package io.lumeo.service.vm;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.agent.runs.SnapshotCopyTarget;
+import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.LocalCommandRunner;
-import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.TargetSpaceChecker;
+import io.lumeo.filesystem.LuksHeader;
 import io.lumeo.nbd.server.TemporaryNbdServer;
 import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
 import io.lumeo.service.local.LocalServiceContext;
+import io.lumeo.service.volume.StagingCopies;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.DamageMark;
@@ -39,10 +40,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.UUID;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Imports and exports disk image files, with `qemu-img`. Holes stay holes.
@@ -95,7 +97,8 @@ public record DiskImageService(LocalServiceContext context) {
       var changes =
           new SnapshotCopyRun(workspace.changes(), workspace.recorder(), context.author())
               .applier();
-      var copy = beginCopy(changes, target, name, image.sizeBytes());
+      var staging = new StagingCopies(context, changes);
+      var copy = staging.begin(target, name, image.sizeBytes());
       try {
         write(image, target, copy, progress);
         changes.applyOrThrow(system, new Change.SealCopy(copy));
@@ -107,15 +110,18 @@ public record DiskImageService(LocalServiceContext context) {
             progress,
             address -> List.of("compare", "-F", "raw", image.qemuName(), address));
         changes.applyOrThrow(system, new Change.CompleteCopy(copy));
-        var clone =
-            new Change.CreateClone(copy, name, true, new TreeSet<>(), null, new TreeMap<>());
+        var tags =
+            target.pool().supports(StorageCapability.HOST_ENCRYPTION)
+                ? new TreeSet<String>()
+                : encryptionTags(system, copy);
+        var clone = new Change.CreateClone(copy, name, true, tags, null, new TreeMap<>());
         var summary =
             "volume '%s' of %s imported from %s"
                 .formatted(name, HumanFormat.flooredBytes(image.sizeBytes()), file);
         return ChangeRunner.run(
             context, pool.system(), _ -> ChangeSet.of(clone).withSummary(summary));
       } finally {
-        deleteTemporary(changes, system, copy);
+        staging.delete(system, copy);
       }
     }
   }
@@ -176,7 +182,7 @@ public record DiskImageService(LocalServiceContext context) {
         return new ExportedImage(file.toString(), actualFormat, volume.sizeBytes(), dataBytes);
       } finally {
         if (!volume.isSnapshot()) {
-          deleteTemporary(run.applier(), system, snapshot);
+          new StagingCopies(context, run.applier()).delete(system, snapshot);
         }
       }
     }
@@ -189,29 +195,16 @@ public record DiskImageService(LocalServiceContext context) {
     }
   }
 
-  /// Replaces the incomplete copy of an earlier import to this name, whose process was killed.
-  private String beginCopy(
-      SnapshotCopier.ChangeApplier changes, SnapshotCopyTarget target, String name, long sizeBytes)
+  /// A LUKS1 image becomes an encrypted volume.
+  private static SortedSet<String> encryptionTags(StorageSystem system, String copy)
       throws StorageSystemException {
-    var system = target.host().system();
-    var pool = target.pool().uuid();
-    var source = UUID.nameUUIDFromBytes(("import " + pool + name).getBytes(UTF_8)).toString();
-    for (var volume : target.inventory().volumes()) {
-      if (volume.tags().contains(VolumeTags.copy(source))) {
-        changes.applyOrThrow(system, new Change.Delete(volume.uuid()));
-      }
+    try (var start =
+        system.open(copy, List.of(new VolumeRange(0, BlockDevice.SECTOR_BYTES)), false)) {
+      return LuksHeader.parse(start.read(0, BlockDevice.SECTOR_BYTES))
+          .map(header -> VolumeTags.encrypted(header.sizeBytes()))
+          .stream()
+          .collect(Collectors.toCollection(TreeSet::new));
     }
-    var begin =
-        new Change.BeginCopy(
-            pool,
-            target.freeName("import-" + name),
-            sizeBytes,
-            null,
-            source,
-            source,
-            context.now(),
-            new TreeSet<>());
-    return changes.applyOrThrow(system, begin).volumes().getFirst();
   }
 
   /// Returns the snapshot's UUID without another query, whose failure would leave it behind.
@@ -228,17 +221,6 @@ public record DiskImageService(LocalServiceContext context) {
         .orElseThrow(() ->
             new StorageSystemException.NotFound(
                 "the temporary snapshot %s was deleted; export again".formatted(name)));
-  }
-
-  private void deleteTemporary(
-      SnapshotCopier.ChangeApplier changes, StorageSystem system, String snapshot) {
-    try (var _ = DeferredInterrupt.begin()) {
-      changes.applyOrThrow(system, new Change.Delete(snapshot));
-    } catch (StorageSystemException e) {
-      context.warn(
-          "cannot delete the temporary snapshot %s: %s; delete it later"
-              .formatted(snapshot, e.getMessage()));
-    }
   }
 
   /// Stops before the pool is full, because that would stall its other volumes.

@@ -17,6 +17,7 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
+import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.time.Duration;
@@ -157,6 +158,8 @@ public record GuestDiskService(LocalServiceContext context) {
 
   private static void blockResize(LibvirtDomain domain, DomainDisk disk, Volume volume)
       throws StorageSystemException {
-    domain.virsh("blockresize", "--path", disk.target(), "--size", volume.sizeBytes() + "B");
+    int headerBytes = disk.encrypted() ? VolumeTags.luksHeaderBytesIn(volume.tags()).orElse(0) : 0;
+    domain.virsh(
+        "blockresize", "--path", disk.target(), "--size", (volume.sizeBytes() - headerBytes) + "B");
   }
 }

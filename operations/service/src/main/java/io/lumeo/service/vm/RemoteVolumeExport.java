@@ -2,12 +2,15 @@ package io.lumeo.service.vm;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.inventory.VolumeExport;
+import io.lumeo.storage.Volume;
 import java.net.URLEncoder;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// The settings with which a client on another machine opens a volume.
 ///
@@ -16,14 +19,21 @@ import java.util.List;
 /// @param qemuObject the value of `-object`
 /// @param qemu the value of `-drive`
 /// @param libvirt a `disk` element
+/// @param secret see [VolumeExport#secret]
 public record RemoteVolumeExport(
-    List<String> addresses, String libnbd, String qemuObject, String qemu, String libvirt) {
+    List<String> addresses,
+    String libnbd,
+    String qemuObject,
+    String qemu,
+    String libvirt,
+    @OmitIfNull @Nullable String secret) {
   /// Where libvirt looks for NBD credentials by default.
   static final Path LIBVIRT_DIRECTORY = Path.of("/etc/pki/libvirt-nbd");
 
   /// QEMU does not know the scheme `nbds`; its credentials option requires TLS.
-  static RemoteVolumeExport of(List<String> uris, boolean readOnly, Path credentials) {
-    var export = VolumeExport.of(uris.getFirst(), readOnly);
+  static RemoteVolumeExport of(
+      List<String> uris, Volume volume, boolean readOnly, Path credentials) {
+    var export = VolumeExport.of(uris.getFirst(), readOnly, volume);
     var directory = credentials.toAbsolutePath().normalize().toString();
     return new RemoteVolumeExport(
         uris,
@@ -32,7 +42,8 @@ public record RemoteVolumeExport(
             + URLEncoder.encode(directory, UTF_8).replace("+", "%20").replace("%2F", "/"),
         "tls-creds-x509,id=lumeo-tls,endpoint=client,dir=" + directory.replace(",", ",,"),
         export.qemu().replace("nbds://", "nbd://") + ",file.tls-creds=lumeo-tls",
-        export.libvirt());
+        export.libvirt(),
+        export.secret());
   }
 
   public List<String> lines() {
@@ -44,6 +55,7 @@ public record RemoteVolumeExport(
             "qemu:",
             "  -object " + HumanFormat.shellQuote(qemuObject),
             "  -drive " + HumanFormat.shellQuote(qemu)));
+    lines.addAll(VolumeExport.secretLines(secret));
     lines.addAll(
         List.of(
             "",

@@ -1,6 +1,7 @@
 package io.lumeo.service.volume;
 
 import io.lumeo.block.IoLimits;
+import io.lumeo.filesystem.LuksHeader;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.SizeChange;
 import io.lumeo.service.pool.PoolService;
@@ -8,11 +9,13 @@ import io.lumeo.service.snapshot.SnapshotService;
 import io.lumeo.service.snapshot.SnapshotSpec;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.IoLimitTags;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
+import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -33,9 +36,10 @@ public record ProvisioningService(ServiceContext context) {
   /// A request for a thin volume.
   ///
   /// @param pool empty for the only thin pool; ignored for a clone, which is in its source's pool
-  /// @param sizeBytes the minimum size
+  /// @param sizeBytes the minimum [usable size][#usableBytes]
   /// @param source the volume or snapshot to clone, or null
   /// @param options values of the options that the pool declares
+  /// @param keyFile of a new encrypted volume; null if it gets its key when it is first attached
   public record ProvisioningSpec(
       String pool,
       String name,
@@ -43,7 +47,9 @@ public record ProvisioningService(ServiceContext context) {
       @Nullable Volume source,
       Collection<String> tags,
       IoLimitEdit ioLimits,
-      SortedMap<String, String> options) {}
+      SortedMap<String, String> options,
+      boolean encrypted,
+      @Nullable String keyFile) {}
 
   /// The volumes and snapshots outside the trash.
   ///
@@ -98,18 +104,23 @@ public record ProvisioningService(ServiceContext context) {
             wanted
                 .ioLimits()
                 .applyTo(IoLimits.NONE, target.capabilities(), "volumes in " + target.name())));
+    if (wanted.encrypted()) {
+      requireEncryptable(target, source);
+    }
     if (source == null) {
       tags.add(BLANK);
-      volumes.create(
+      long sizeBytes = wanted.sizeBytes() + (wanted.encrypted() ? LuksHeader.DEFAULT_BYTES : 0);
+      var spec =
           new VolumeSpec(
               address(pool),
               wanted.name(),
-              wanted.sizeBytes(),
+              sizeBytes,
               tags,
+              wanted.keyFile(),
               null,
               null,
-              null,
-              wanted.options()));
+              wanted.options());
+      var _ = wanted.encrypted() ? volumes.createEncrypted(spec) : volumes.create(spec);
     } else {
       volumes.createClone(
           new CloneSpec(address(source.uuid()), wanted.name(), true, tags, null, wanted.options()));
@@ -130,16 +141,40 @@ public record ProvisioningService(ServiceContext context) {
     }
   }
 
-  /// Grows a volume, but not its file system, to at least this size.
+  private static void requireEncryptable(Pool pool, @Nullable Volume source)
+      throws StorageSystemException {
+    if (pool.supports(StorageCapability.HOST_ENCRYPTION)) {
+      throw new StorageSystemException.InvalidArgument(
+          "plug-ins cannot encrypt the volumes of %s; encrypt its disks, or use a Lumeo pool or cluster"
+              .formatted(pool.name()));
+    }
+    if (source != null && !VolumeTags.isEncrypted(source.tags())) {
+      throw new StorageSystemException.InvalidArgument(
+          "'%s' is not encrypted, so its clone cannot be; copy its files to a new volume"
+              .formatted(source.name()));
+    }
+  }
+
+  /// The size of a volume's device, which excludes a LUKS header.
+  public static long usableBytes(Volume volume) {
+    return volume.sizeBytes() - VolumeTags.luksHeaderBytesIn(volume.tags()).orElse(0);
+  }
+
+  /// Grows a volume, but not its file system, to at least this [usable size][#usableBytes].
   ///
   /// @throws StorageSystemException if the change is rejected or fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public Volume grow(Volume volume, long sizeBytes) throws StorageSystemException, IOException {
-    if (volume.sizeBytes() >= sizeBytes) {
+    long missingBytes = sizeBytes - usableBytes(volume);
+    if (missingBytes <= 0) {
       return volume;
     }
     var resize =
-        new ResizeSpec(new SizeChange(0, sizeBytes), ResizeSpec.Direction.GROW, false, false);
+        new ResizeSpec(
+            new SizeChange(0, volume.sizeBytes() + missingBytes),
+            ResizeSpec.Direction.GROW,
+            false,
+            false);
     new VolumeService(context).resize(lookup(volume), resize);
     return resolve(volume.uuid());
   }

@@ -9,6 +9,7 @@ import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
 import io.lumeo.service.pool.PoolService;
 import io.lumeo.storage.SpaceUsageExplanation;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.IoLimitTags;
@@ -35,6 +36,33 @@ public record VolumeService(ServiceContext context) {
   ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult create(VolumeSpec wanted) throws StorageSystemException, IOException {
+    return wanted.keyFile() == null ? createInDriver(wanted) : createEncrypted(wanted);
+  }
+
+  /// Creates an empty encrypted volume. Without a key file, it gets its key when it is first
+  /// attached.
+  ///
+  /// @throws StorageSystemException if the change is rejected or fails
+  /// @throws IOException if the key is unusable, or the audit log is inaccessible
+  public ChangeSetResult createEncrypted(VolumeSpec wanted)
+      throws StorageSystemException, IOException {
+    var pool =
+        context.read(
+            wanted.pool().system(),
+            (_, names) -> PoolService.find(names, wanted.pool().path(), _ -> true));
+    if (!pool.supports(StorageCapability.HOST_ENCRYPTION)) {
+      return new EncryptedVolumeCreator(context, pool, wanted).create();
+    }
+    if (wanted.keyFile() == null) {
+      throw new StorageSystemException.InvalidArgument(
+          "the volumes of %s are encrypted by its host; specify a key file there"
+              .formatted(pool.name()));
+    }
+    return createInDriver(wanted);
+  }
+
+  private ChangeSetResult createInDriver(VolumeSpec wanted)
+      throws StorageSystemException, IOException {
     if (wanted.externalOrigin() != null) {
       context.requireHostAccess("set externalOrigin");
     }

@@ -24,13 +24,14 @@ class VolumeExportTest {
           rbd:rbd/db:keyring=/etc/key             | <auth username='admin'>
           """)
   void libvirtXmlContainsTheAddress(String address, String source) {
-    assertThat(VolumeExport.of(address, false).libvirt().replaceAll("\\s+", " ")).contains(source);
+    assertThat(VolumeExport.create(address, false, null).libvirt().replaceAll("\\s+", " "))
+        .contains(source);
   }
 
   @Test
   void aSnapshotOfAnImageIsReadAsTheConfiguredUser() {
     var address = "rbd:rbd/a,b@monday:conf=/etc/big.conf:id=lumeo:keyring=/etc/key";
-    var export = VolumeExport.of(address, true);
+    var export = VolumeExport.create(address, true, null);
     assertThat(export.qemu())
         .isEqualTo(
             "file=rbd:rbd/a,,b@monday:conf=/etc/big.conf:id=lumeo:keyring=/etc/key,format=raw,if=virtio,readonly=on");

@@ -6,6 +6,7 @@ import io.grpc.Status;
 import io.lumeo.grpc.GrpcTestClient;
 import io.lumeo.grpc.generated.Csi;
 import java.nio.file.Path;
+import java.util.Map;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 
 /// The CSI calls that Kubernetes makes, with one staging directory per volume.
@@ -107,9 +108,14 @@ public final class CsiClient implements AutoCloseable {
   }
 
   public void stage(String volume, Csi.VolumeCapability capability) {
+    stage(volume, capability, Map.of());
+  }
+
+  public void stage(String volume, Csi.VolumeCapability capability, Map<String, String> secrets) {
     grpc.call(
         "csi.v1.Node/NodeStageVolume",
         Csi.NodeStageRequest.newBuilder()
+            .putAllSecrets(secrets)
             .setVolumeId(volume)
             .setStagingTargetPath(staging(volume).toString())
             .setVolumeCapability(capability)

@@ -26,6 +26,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -481,5 +482,40 @@ class CsiDriverIT {
     csi.grpc.call(method.formatted("Delete"), byId);
     csi.grpc.call(method.formatted("Delete"), byId);
     assertFails(Code.NOT_FOUND, () -> csi.grpc.call(method.formatted("Get"), byId));
+  }
+
+  @Test
+  void encryptedVolumeNeedsItsSecretAndIsNeverFormattedTwice() throws IOException {
+    var secret = Map.of("encryptionKey", "a".repeat(64));
+    var volume = csi.create(request("secret", 32).putParameters("encrypted", "true"));
+    assertFails(Code.INVALID_ARGUMENT, () -> csi.stage(volume, EXT4));
+    csi.stage(volume, EXT4, secret);
+    write(csi.publish(volume, EXT4).resolve("note"), "kept");
+    csi.release(volume);
+
+    assertFails(Code.PERMISSION_DENIED, () -> csi.stage(volume, EXT4));
+    assertFails(
+        Code.PERMISSION_DENIED, () -> csi.stage(volume, EXT4, Map.of("encryptionKey", "wrong")));
+    csi.stage(volume, EXT4, secret);
+    assertThat(csi.publish(volume, EXT4).resolve("note")).hasContent("kept");
+  }
+
+  /// In longhorn/longhorn#9205 the header reduced the size, and in ceph/ceph-csi#1469 expansion
+  /// lacked the secret.
+  @Test
+  void encryptedDeviceHasTheRequestedSizeAndCanBeZeroed() throws IOException {
+    var volume = csi.create(request("secret", 4).putParameters("encrypted", "true"));
+    csi.stage(volume, BLOCK, Map.of("encryptionKey", "a".repeat(64)));
+    var device = csi.publish(volume, BLOCK);
+    assertThat(totalBytes(volume)).isEqualTo(4 << 20);
+    csi.expand(volume, 8);
+    assertThat(totalBytes(volume)).isEqualTo(8 << 20);
+
+    write(device, "old");
+    // The kernel may refuse to punch a hole, but not pretend to have done it.
+    if (ExternalTool.named("fallocate").run("--punch-hole", "--length=8M", device).exit() != 0) {
+      ExternalTool.named("blkdiscard").run("--force", "--zeroout", device).expectSuccess();
+    }
+    ExternalTool.named("cmp").run("--bytes=8M", device, "/dev/zero").expectSuccess();
   }
 }

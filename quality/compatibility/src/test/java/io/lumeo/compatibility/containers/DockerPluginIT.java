@@ -2,6 +2,7 @@ package io.lumeo.compatibility.containers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.compatibility.EncryptedVolumeScenario;
 import io.lumeo.compatibility.LumeoUpProcess;
 import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
@@ -191,5 +192,17 @@ class DockerPluginIT {
     assertThat(create("bad", "tpyo=1").stderr()).contains("tpyo");
     assertThat(create("vol0").stderr()).contains("already exists");
     assertThat(server.run("volume", "list").stdout()).doesNotContain("bad");
+  }
+
+  @Test
+  void keyFileEncryptsAVolumeAndItsClones() throws IOException {
+    create("secret", "size=32M", "key-file=" + EncryptedVolumeScenario.key(scratch, 'a'))
+        .expectSuccess();
+    shell("secret", "echo '%s' >/data/note".formatted(EncryptedVolumeScenario.PLAINTEXT));
+    create("secret-clone", "from=secret").expectSuccess();
+
+    assertThat(shell("secret-clone", "cat /data/note")).contains(EncryptedVolumeScenario.PLAINTEXT);
+    EncryptedVolumeScenario.expectNoSecretIn(pool);
+    docker("volume", "rm", "secret", "secret-clone").expectSuccess();
   }
 }

@@ -6,6 +6,7 @@ import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.compatibility.EncryptedVolumeScenario;
 import io.lumeo.nbd.server.NbdServer;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
@@ -220,6 +221,28 @@ class RemoteMountIT {
     cluster.stop(name);
     cluster.start(JsonRecordMapper.with(node, "role", role));
     cluster.awaitReady();
+  }
+
+  @Test
+  @Nightly
+  void encryptedVolumeIsMountedAndGetsANewKey() throws IOException {
+    startServer();
+    EncryptedVolumeScenario.key(scratch, 'a');
+    EncryptedVolumeScenario.key(scratch, 'b');
+    sh(
+        """
+        server volume create v 64M --encrypt --key-file a.key
+        server volume grant v --client web --credentials web
+        refused 'is encrypted' client volume mount $uri one --credentials web --fs ext4
+        client volume mount $uri one --credentials web --fs ext4 --key-file a.key
+        client volume change-key $uri --credentials web --key-file a.key --new-key-file b.key
+        echo '%s' >one/f; sync -f one
+        client volume umount ./one
+        on c mount.lumeo $uri one -o credentials=$PWD/web,key-file=$PWD/b.key
+        test -s one/f
+        """
+            .formatted(EncryptedVolumeScenario.PLAINTEXT));
+    EncryptedVolumeScenario.expectNoSecretIn(scratch.resolve("pool"));
   }
 
   private void mountPoolVolume() throws IOException {

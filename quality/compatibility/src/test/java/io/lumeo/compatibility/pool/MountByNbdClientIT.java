@@ -3,12 +3,12 @@ package io.lumeo.compatibility.pool;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.compatibility.LumeoUpProcess;
+import io.lumeo.testing.Nightly;
 import io.lumeo.testing.rig.UserModeLinuxGuest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -96,19 +96,48 @@ class MountByNbdClientIT {
     // "Not found", unless the plain umount has not released the attachment yet.
     assertThat(guest.shell("/run/lumeo volume umount vol0 --dir /run/pool").exit()).isIn(0, 3);
     guest.shell("test -e /sys/block/nbd0/pid && nbd-client -d /dev/nbd0").expectSuccess();
-    encryptionWorksAsDocumented();
   }
 
-  private void encryptionWorksAsDocumented() throws IOException {
-    var page = Path.of(System.getProperty("lumeo.root"), "docs/how-to/volumes.md");
-    var blocks = Pattern.compile("(?s)```text\n(.*?)```").matcher(Files.readString(page));
+  @Test
+  @Nightly
+  void encryptedVolumeGrowsWithoutItsKeyFileAndOpensInDmCrypt() throws IOException {
     guest.loadEncryption();
-    guest.shell("head -c 64 /dev/urandom >/run/secret.key").expectSuccess();
-    for (var seen : List.of("/dev/mapper/photos /mnt ext4", "")) {
-      assertThat(blocks.find()).isTrue();
-      var commands = blocks.group(1).replace("demo/", "/run/pool/").replace("-N photos", "-N vol0");
-      guest.shell("cd /run\n" + commands).expectSuccess();
-      assertThat(guest.shell("grep /mapper/ /proc/mounts || true").stdout()).startsWith(seen);
-    }
+    guest
+        .shell("for k in old new; do head -c 32 /dev/urandom | base64 >/run/$k.key; done")
+        .expectSuccess();
+    lumeo("volume create secret 100M --encrypt --key-file /run/old.key");
+    lumeo("volume mount secret /mnt/vol0 --fs ext4");
+    lumeo("volume change-key secret --key-file /run/old.key --new-key-file /run/new.key");
+    guest.shell("echo kept >/mnt/vol0/note; sync; mv /run/new.key /run/away").expectSuccess();
+    lumeo("volume resize secret 200M");
+    lumeo("volume umount secret");
+
+    var page =
+        Files.readString(Path.of(System.getProperty("lumeo.root"), "docs/how-to/encryption.md"));
+    var trim = page.substring(page.indexOf("device=$("), page.lastIndexOf("```"));
+    var result =
+        guest.shell(
+            "cd /run; mv away new.key; export PATH=/run:$PATH LUMEO_DIR=/run/pool\n"
+                + trim.replace("fstrim", "cat /mnt/note; fstrim"));
+    assertThat(result.expectSuccess().stdout()).startsWith("kept");
+  }
+
+  @Test
+  @Nightly
+  void keyOfALogicalVolumeIsChanged() {
+    guest.loadEncryption();
+    guest.loadLoop();
+    guest
+        .shell(
+            """
+            cd /run; echo old >old; echo new >new; truncate -s 64M disk
+            vgcreate vg "$(losetup --find --show disk)"
+            ./lumeo volume create local:vg/secret 20M --encrypt --key-file /run/old
+            ./lumeo volume change-key local:vg/secret --key-file /run/old --new-key-file /run/new
+            lvs -o tags vg/secret | grep key-file=/run/new
+            cryptsetup open --test-passphrase --key-file new /dev/vg/secret
+            ! cryptsetup open --test-passphrase --key-file old /dev/vg/secret
+            """)
+        .expectSuccess();
   }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.compatibility.EncryptedVolumeScenario;
 import io.lumeo.compatibility.LumeoUpProcess;
 import io.lumeo.server.InProcessCli;
 import io.lumeo.testing.ExternalTool;
@@ -285,5 +286,35 @@ class GuestOnPoolIT {
 
   private static void qemuImg(Object... arguments) {
     ExternalTool.named("qemu-img").run(arguments).expectSuccess();
+  }
+
+  @Test
+  @Nightly
+  void guestOpensAndGrowsAnEncryptedVolume() throws IOException {
+    var key = EncryptedVolumeScenario.key(directory, 'a');
+    lumeo.run("volume", "create", "secret", "34M", "--encrypt", "--key-file", key).expectSuccess();
+    lumeo.run("volume", "grant", "secret", "--user", QEMU_USER).expectSuccess();
+    lumeo
+        .run("volume", "export", "secret")
+        .stdout()
+        .lines()
+        .filter(line -> line.contains("virsh"))
+        .forEach(line ->
+            ExternalTool.named("sh")
+                .with("LIBVIRT_DEFAULT_URI", libvirt.uri())
+                .run("-c", line.replace("KEY_FILE", key.toString()))
+                .expectSuccess());
+
+    try (var machine = libvirt.boot("secret", disk("secret"))) {
+      machine.shell(
+          "echo '%s' | dd of=/dev/vda conv=fsync".formatted(EncryptedVolumeScenario.PLAINTEXT));
+      lumeo
+          .run(
+              "volume", "resize", "secret", "66M", "--domain", "secret", "--connect", libvirt.uri())
+          .expectSuccess();
+      assertThat(libvirt.virsh("domblkinfo", "secret", "vda").stdout())
+          .containsPattern("Capacity: +" + (64 << 20));
+    }
+    EncryptedVolumeScenario.expectNoSecretIn(directory.resolve("pool"));
   }
 }

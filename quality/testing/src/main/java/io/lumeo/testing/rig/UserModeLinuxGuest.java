@@ -312,7 +312,7 @@ public final class UserModeLinuxGuest implements AutoCloseable {
             cp %2$s /run/cryptsetup-itself
             cat >/run/cryptsetup-in-short <<'END'
             #!/bin/sh
-            [ "$1" != luksFormat ] || set -- "$@" --pbkdf pbkdf2 --pbkdf-force-iterations 1000
+            [ "$1" != luksFormat ] && [ "$1" != luksAddKey ] || set -- "$@" --pbkdf pbkdf2 --pbkdf-force-iterations 1000
             exec /run/cryptsetup-itself "$@"
             END
             chmod +x /run/cryptsetup-in-short

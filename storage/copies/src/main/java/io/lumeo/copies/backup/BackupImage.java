@@ -61,7 +61,12 @@ public final class BackupImage {
             bytes *= 2) {
           var metadata =
               new ImageMetadata(
-                  ImageMetadata.FORMAT, backup.sizeBytes(), bytes, UnitFormat.SECTOR_BYTES, null);
+                  ImageMetadata.FORMAT,
+                  backup.sizeBytes(),
+                  bytes,
+                  UnitFormat.SECTOR_BYTES,
+                  null,
+                  null);
           var table = SlotTable.fromContent(metadata.layout(), content);
           if (table.isPresent()) {
             return new BackupImage(backup, blobs, metadata, table.get());

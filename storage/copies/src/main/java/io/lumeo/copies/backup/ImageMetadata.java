@@ -1,5 +1,6 @@
 package io.lumeo.copies.backup;
 
+import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.common.text.UnitFormat;
 import org.jspecify.annotations.Nullable;
 
@@ -9,8 +10,14 @@ import org.jspecify.annotations.Nullable;
 /// @param sectorBytes the sector size that the content was written for
 /// @param unmodifiedBytes the total length of the snapshot's unmodified ranges, if they covered all
 ///   its data; otherwise null. While that total stays the same, the snapshot equals the backup
+/// @param luksHeaderBytes null unless the volume is encrypted by its clients
 record ImageMetadata(
-    int format, long sizeBytes, int blobBytes, int sectorBytes, @Nullable Long unmodifiedBytes) {
+    int format,
+    long sizeBytes,
+    int blobBytes,
+    int sectorBytes,
+    @Nullable Long unmodifiedBytes,
+    @OmitIfNull @Nullable Integer luksHeaderBytes) {
   static final String FILE = "lumeo.json";
   static final int FORMAT = 1;
 

@@ -168,6 +168,9 @@ public final class SnapshotDownloader {
                 List.of(
                     VolumeTags.copiedFrom("backup", backup.volume()),
                     VolumeTags.content(identity(backup.tree()))));
+    Optional.ofNullable(image.metadata().luksHeaderBytes())
+        .map(VolumeTags::encrypted)
+        .ifPresent(tags::add);
     var copy =
         begin(
             new Change.BeginCopy(

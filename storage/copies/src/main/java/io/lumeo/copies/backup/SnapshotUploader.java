@@ -21,6 +21,7 @@ import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.Timeline;
 import io.lumeo.storage.naming.VolumeNameResolver;
+import io.lumeo.storage.naming.VolumeTags;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -320,7 +321,8 @@ public final class SnapshotUploader {
                 layout.sizeBytes(),
                 layout.blobBytes(),
                 SectorSizes.ofContent(source, snapshot),
-                plan.unmodifiedBytes()));
+                plan.unmodifiedBytes(),
+                VolumeTags.luksHeaderBytesIn(snapshot.tags()).orElse(null)));
     writer.save(metadata, _ -> {});
     var files =
         new ArrayList<>(

@@ -77,6 +77,7 @@ public final class VolumeTags {
   private static final String HOLD = "lumeo.hold=";
   private static final String POLICY = "lumeo.policy=";
   private static final String INSTALLATION = "lumeo.installation=";
+  private static final String ENCRYPTED = "lumeo.encrypted=";
   private static final String KEY_FILE = "lumeo.key-file=";
   private static final String ATTACHMENT = "lumeo.attachment=";
   private static final String ATTACHED_TO = "lumeo.attached-to=";
@@ -176,6 +177,24 @@ public final class VolumeTags {
   /// The tag of a volume created by this Lumeo installation; several may manage one host.
   public static String installation(String id) {
     return INSTALLATION + id;
+  }
+
+  /// The tag of a volume that its clients encrypt. It has the size of the LUKS header, and cannot
+  /// be removed.
+  public static String encrypted(int headerBytes) {
+    return ENCRYPTED + headerBytes;
+  }
+
+  /// The size in the tag of [#encrypted], in bytes.
+  public static Optional<Integer> luksHeaderBytesIn(Collection<String> tags) {
+    return valueOf(ENCRYPTED, tags)
+        .filter(bytes -> bytes.matches("[0-9]{1,8}"))
+        .map(Integer::valueOf);
+  }
+
+  /// Whether a volume has the tag of [#encrypted].
+  public static boolean isEncrypted(Collection<String> tags) {
+    return valueOf(ENCRYPTED, tags).isPresent();
   }
 
   /// The tag with the host path of an encrypted volume's key file.
@@ -334,8 +353,8 @@ public final class VolumeTags {
     return SECTOR_SIZE + bytes;
   }
 
-  /// The tags of a new snapshot or clone: `tags`, and the [#sectorSize] of its source unless they
-  /// name one.
+  /// The tags of a new snapshot or clone: `tags`, the [#encrypted] tag of its source, and its
+  /// [#sectorSize] unless they name one.
   public static SortedSet<String> withInherited(
       Collection<String> tags, Collection<String> sourceTags) {
     var all = new TreeSet<>(tags);
@@ -343,6 +362,7 @@ public final class VolumeTags {
         .or(() -> sectorSizeIn(sourceTags))
         .map(VolumeTags::sectorSize)
         .ifPresent(all::add);
+    luksHeaderBytesIn(sourceTags).map(VolumeTags::encrypted).ifPresent(all::add);
     return all;
   }
 
@@ -528,6 +548,9 @@ public final class VolumeTags {
       shown.add("limited to " + IoLimitTags.describe(limits));
     }
     RemoteAttachmentTags.ownersIn(tags).forEach(owner -> shown.add("attached by " + owner));
+    if (isEncrypted(tags)) {
+      shown.add("encrypted");
+    }
     if (tags.contains(CRASH_CONSISTENT)) {
       shown.add("crash-consistent");
     }

@@ -432,6 +432,11 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     var name = displayName(volume.name());
     var changed = Stream.concat(change.add().stream(), change.remove().stream()).toList();
     VolumeTags.checkNotReserved(changed);
+    if (VolumeTags.isEncrypted(changed)) {
+      throw new Refused(
+          "encryption of '%s' cannot be turned on or off; copy its files to a new volume"
+              .formatted(name));
+    }
     for (var tag : changed) {
       checkTag(tag);
     }

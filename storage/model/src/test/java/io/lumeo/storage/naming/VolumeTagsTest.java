@@ -117,4 +117,11 @@ class VolumeTagsTest {
     assertThat(changed.withTags(volume.tags()).withUsage(volume.data(), volume.health()))
         .isEqualTo(volume);
   }
+
+  @Test
+  void encryptionIsInheritedAndShown() {
+    var tags = VolumeTags.withInherited(tags("a"), tags(VolumeTags.encrypted(4096)));
+    assertThat(VolumeTags.luksHeaderBytesIn(tags)).contains(4096);
+    assertThat(VolumeTags.forDisplay(tags)).containsExactly("a", "encrypted");
+  }
 }

@@ -1,0 +1,22 @@
+package io.lumeo.cli;
+
+import io.lumeo.service.mount.RemoteVolume;
+import io.lumeo.storage.naming.StorageAddress;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.TypeConversionException;
+
+/// Parses a storage address, or that of a [RemoteVolume].
+public final class RemoteAddressConverter implements ITypeConverter<StorageAddress> {
+  public RemoteAddressConverter() {}
+
+  @Override
+  public StorageAddress convert(String text) {
+    try {
+      return RemoteVolume.isAddress(text)
+          ? new StorageAddress("", text)
+          : StorageAddress.parse(text);
+    } catch (IllegalArgumentException e) {
+      throw new TypeConversionException(e.getMessage());
+    }
+  }
+}

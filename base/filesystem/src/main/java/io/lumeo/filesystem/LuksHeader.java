@@ -1,0 +1,82 @@
+package io.lumeo.filesystem;
+
+import static java.lang.foreign.MemoryLayout.PathElement.groupElement;
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.lumeo.block.BlockDevice;
+import java.io.IOException;
+import java.lang.foreign.MemoryLayout;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.StructLayout;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/// The start of a LUKS1 volume, from the "LUKS1 On-Disk Format Specification".
+///
+/// @param sizeBytes of the header with its key slots; the encrypted data follows
+/// @param uuid the same in all snapshots, clones and backups; null in a [#placeholder]
+public record LuksHeader(int sizeBytes, @Nullable UUID uuid) {
+  /// The size of the headers that Lumeo creates.
+  public static final int DEFAULT_BYTES = 2 << 20;
+
+  /// The length of the part that describes the cipher and the key slots.
+  public static final int DESCRIPTOR_BYTES = 1024;
+
+  private static final int MAX_BYTES = 64 << 20;
+  private static final long MAGIC_AND_VERSION = 0x4c554b53_babe_0001L;
+  private static final int UUID_LENGTH = 36;
+
+  /// Big-endian.
+  private static final StructLayout LAYOUT =
+      MemoryLayout.structLayout(
+          ValueLayout.JAVA_LONG.withName("magic"),
+          MemoryLayout.sequenceLayout(32, ValueLayout.JAVA_BYTE).withName("cipher-name"),
+          MemoryLayout.paddingLayout(64),
+          ValueLayout.JAVA_INT.withName("payload-offset"),
+          MemoryLayout.paddingLayout(60),
+          MemoryLayout.sequenceLayout(40, ValueLayout.JAVA_BYTE).withName("uuid"));
+
+  /// The first sector of an encrypted volume that has no key yet. Other programs recognize it as
+  /// LUKS, and cannot open it.
+  public static ByteBuffer placeholder() {
+    return ByteBuffer.allocate(BlockDevice.SECTOR_BYTES)
+        .putLong(offset("magic"), MAGIC_AND_VERSION)
+        .put(offset("cipher-name"), "lumeo-no-key-yet".getBytes(US_ASCII))
+        .putInt(offset("payload-offset"), DEFAULT_BYTES / BlockDevice.SECTOR_BYTES);
+  }
+
+  /// Reads the header of a device; empty if it has none, or no data after it.
+  ///
+  /// @throws IOException if the device cannot be read
+  public static Optional<LuksHeader> read(BlockDevice device) throws IOException {
+    if (device.sizeBytes() < BlockDevice.SECTOR_BYTES) {
+      return Optional.empty();
+    }
+    var sector = ByteBuffer.allocate(BlockDevice.SECTOR_BYTES);
+    device.read(0, MemorySegment.ofBuffer(sector));
+    return parse(sector).filter(header -> header.sizeBytes < device.sizeBytes());
+  }
+
+  /// Parses at least one sector of untrusted data; empty if it is not LUKS1.
+  public static Optional<LuksHeader> parse(ByteBuffer start) {
+    var sector = start.slice(start.position(), BlockDevice.SECTOR_BYTES);
+    if (sector.equals(placeholder())) {
+      return Optional.of(new LuksHeader(DEFAULT_BYTES, null));
+    }
+    long bytes = (long) sector.getInt(offset("payload-offset")) * BlockDevice.SECTOR_BYTES;
+    var uuid = US_ASCII.decode(sector.slice(offset("uuid"), UUID_LENGTH)).toString();
+    return sector.getLong(offset("magic")) == MAGIC_AND_VERSION
+            && bytes > DESCRIPTOR_BYTES
+            && bytes <= MAX_BYTES
+            && uuid.matches("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}")
+        ? Optional.of(new LuksHeader((int) bytes, UUID.fromString(uuid)))
+        : Optional.empty();
+  }
+
+  private static int offset(String field) {
+    return (int) LAYOUT.byteOffset(groupElement(field));
+  }
+}

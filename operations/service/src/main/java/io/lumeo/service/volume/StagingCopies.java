@@ -1,0 +1,56 @@
+package io.lumeo.service.volume;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.lumeo.agent.runs.SnapshotCopyTarget;
+import io.lumeo.common.DeferredInterrupt;
+import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.Change;
+import java.util.TreeSet;
+import java.util.UUID;
+
+/// The temporary copies from which volumes with an initial content are cloned. No client can open
+/// an incomplete copy, so a volume appears with all that content or not at all.
+public record StagingCopies(ServiceContext context, SnapshotCopier.ChangeApplier changes) {
+  /// Begins the copy for a new volume, and returns its UUID. It replaces that of an earlier
+  /// attempt, whose process was killed.
+  ///
+  /// @throws StorageSystemException if a change is rejected or fails
+  public String begin(SnapshotCopyTarget target, String name, long sizeBytes)
+      throws StorageSystemException {
+    var system = target.host().system();
+    var pool = target.pool().uuid();
+    var source = UUID.nameUUIDFromBytes(("import " + pool + name).getBytes(UTF_8)).toString();
+    for (var volume : target.inventory().volumes()) {
+      if (volume.tags().contains(VolumeTags.copy(source))) {
+        changes.applyOrThrow(system, new Change.Delete(volume.uuid()));
+      }
+    }
+    var begin =
+        new Change.BeginCopy(
+            pool,
+            target.freeName("import-" + name),
+            sizeBytes,
+            null,
+            source,
+            source,
+            context.now(),
+            new TreeSet<>());
+    return changes.applyOrThrow(system, begin).volumes().getFirst();
+  }
+
+  /// Deletes a temporary copy or snapshot, even after an interrupt. A failure is only a warning.
+  public void delete(StorageSystem system, String snapshot) {
+    try (var _ = DeferredInterrupt.begin()) {
+      changes.applyOrThrow(system, new Change.Delete(snapshot));
+    } catch (StorageSystemException e) {
+      context.warn(
+          "cannot delete the temporary snapshot %s: %s; delete it later"
+              .formatted(snapshot, e.getMessage()));
+    }
+  }
+}

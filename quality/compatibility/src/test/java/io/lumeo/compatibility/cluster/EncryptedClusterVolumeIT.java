@@ -1,0 +1,27 @@
+package io.lumeo.compatibility.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.compatibility.EncryptedVolumeScenario;
+import io.lumeo.testing.Nightly;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// An encrypted volume in a cluster of real processes. Needs root.
+@Nightly
+class EncryptedClusterVolumeIT {
+  @Test
+  void datanodesHaveNoPlaintext(@TempDir Path scratch) throws IOException {
+    var directory = scratch.resolve("cluster");
+    try (var cluster = ProcessCluster.start(directory, 1, 3, 1)) {
+      new EncryptedVolumeScenario(cluster::run, "", scratch).run("--option", "replicas=3");
+
+      assertThat(cluster.run("volume", "show", "secret", "--output", "json").stdout())
+          .containsPattern("\"replicas\" ?: ?3");
+      cluster.run("snapshot", "verify", "secret@old").expectSuccess();
+      EncryptedVolumeScenario.expectNoSecretIn(directory);
+    }
+  }
+}
