@@ -8,6 +8,7 @@ import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.content.CloneBasedInspector;
+import io.lumeo.storage.naming.RemoteAttachmentTags;
 import io.lumeo.storage.naming.SnapshotAliasMapper;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.Activate;
@@ -475,6 +476,11 @@ final class PoolPlanner {
     PoolChangeValidator.validate(
         () -> PoolOptionsUpdater.validate(change, pool.status().dataTotalBytes()));
     validate(wanted);
+    if (Boolean.TRUE.equals(change.readOnly())) {
+      for (var volume : state.volumes()) {
+        RemoteAttachmentTags.checkNone(volume.name(), volume.tags());
+      }
+    }
     if (change.readOnly() != null) {
       builder.note("the read-only setting takes effect the next time the pool is opened");
     }

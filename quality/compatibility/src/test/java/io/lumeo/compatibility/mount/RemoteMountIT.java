@@ -146,6 +146,7 @@ class RemoteMountIT {
         .contains("web@", "reader@");
     sh(
         """
+        refused 'attached by' server pool set --read-only
         refused 'attached by .*--force' server volume detach v
         server volume detach v --force
         server volume delete v -y
