@@ -96,14 +96,10 @@ public final class HelpLayout {
   }
 
   private static String formatOptions(Help help) {
-    var options =
-        help.commandSpec().options().stream()
-            .filter(option -> option.group() == null && !option.hidden())
-            .toList();
+    var options = help.commandSpec().options().stream().filter(option -> !option.hidden()).toList();
     var own =
         help.optionListExcludingGroups(
-                options.stream().filter(option -> !isCommon(option)).toList())
-            + help.optionListGroupSections();
+            options.stream().filter(option -> !isCommon(option)).toList());
     var common =
         help.optionListExcludingGroups(options.stream().filter(HelpLayout::isCommon).toList());
     return own.isEmpty() ? common : "%s%nCommon options:%n%s".formatted(own, common);
