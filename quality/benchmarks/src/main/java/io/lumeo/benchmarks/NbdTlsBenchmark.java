@@ -118,15 +118,16 @@ final class NbdTlsBenchmark {
     return results;
   }
 
-  private static BenchmarkSubprocess startPeer(Server server, String... words)
+  private static BenchmarkSubprocess startPeer(Server server, String... arguments)
       throws IOException, InterruptedException {
-    var image = server.home().resolve(words[0] + ".raw");
-    var pidFile = server.home().resolve(words[0] + ".pid");
+    var image = server.home().resolve(arguments[0] + ".raw");
+    var pidFile = server.home().resolve(arguments[0] + ".pid");
     BenchmarkSubprocess.run("truncate", "--size=" + SIZE_BYTES, image.toString());
-    var command = new ArrayList<>(List.of(words));
+    var command = new ArrayList<>(List.of(arguments));
     command.addAll(1, List.of("--port=" + server.port(), "--pid-file=" + pidFile));
     command.add(image.toString());
-    return BenchmarkSubprocess.start(pidFile, server.home().resolve(words[0] + ".log"), command);
+    return BenchmarkSubprocess.start(
+        pidFile, server.home().resolve(arguments[0] + ".log"), command);
   }
 
   private static int freePort() throws IOException {

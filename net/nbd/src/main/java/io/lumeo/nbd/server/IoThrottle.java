@@ -12,7 +12,7 @@ import java.util.function.LongSupplier;
 
 /// Enforces the [IoLimits] of a server's volumes. All connections to a volume share its buckets,
 /// under whatever name they opened it, and reconnecting does not refill them. Thread-safe.
-final class IoThrottle {
+public final class IoThrottle {
   /// An idle volume can use this much of its rate at once.
   static final Duration BURST = Duration.ofSeconds(1);
 
