@@ -16,7 +16,7 @@ module io.lumeo.service {
   requires io.lumeo.fuse;
   requires io.lumeo.helper;
   requires jdk.net;
-  requires io.lumeo.nbd;
+  requires transitive io.lumeo.nbd;
   requires static transitive org.jspecify;
 
   exports io.lumeo.service;
