@@ -28,7 +28,7 @@ public final class NbdChannel implements Closeable {
 
   /// Runs the TLS handshake, before the channel is shared between threads.
   ///
-  /// @param tasks runs the public-key operations on the calling thread
+  /// @param tasks runs the public-key operations on the calling thread, unless the socket is closed
   /// @throws javax.net.ssl.SSLException if the handshake fails; the peer has been sent the reason
   public void startTls(SSLEngine engine, Executor tasks) throws IOException {
     tls = TlsStream.handshake(socket, engine, tasks);

@@ -75,7 +75,7 @@ final class TlsStream {
 
   private void handshake(Executor tasks) throws IOException {
     engine.beginHandshake();
-    while (true) {
+    while (socket.isOpen()) {
       switch (engine.getHandshakeStatus()) {
         case NEED_WRAP -> write(ByteBuffer.allocate(0));
         case NEED_TASK -> tasks.execute(engine.getDelegatedTask());
@@ -90,6 +90,7 @@ final class TlsStream {
         }
       }
     }
+    throw new ClosedChannelException();
   }
 
   /// Decrypts all received records that fit, and blocks only if there is none. A missing

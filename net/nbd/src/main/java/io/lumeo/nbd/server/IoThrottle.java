@@ -16,6 +16,9 @@ public final class IoThrottle {
   /// An idle volume can use this much of its rate at once.
   static final Duration BURST = Duration.ofSeconds(1);
 
+  /// The most that one connection reserves at a time.
+  static final int SLICE_BYTES = 256 << 10;
+
   /// How soon a waiting request notices a new limit or the end of its connection.
   private static final long RECHECK_NANOS = Duration.ofMillis(50).toNanos();
 
@@ -28,14 +31,16 @@ public final class IoThrottle {
     this.clock = clock;
   }
 
-  /// Charges one request, and returns the nanoseconds that it must wait.
-  long reserve(String volume, IoLimits limits, long lengthBytes) {
+  /// Charges requests and bytes, and returns the nanoseconds to wait.
+  long reserve(String volume, IoLimits limits, int requests, long lengthBytes) {
     long now = clock.getAsLong();
     var buckets =
         byVolume.compute(
             volume,
             (_, old) -> old != null && old.limits.equals(limits) ? old : fullBuckets(limits, now));
-    return Math.max(buckets.requests.reserve(1, now), buckets.bytes.reserve(lengthBytes, now));
+    return Math.max(
+        requests == 0 ? 0 : buckets.requests.reserve(requests, now),
+        buckets.bytes.reserve(lengthBytes, now));
   }
 
   /// Waits for the delay, or until `isObsolete` holds, and reports the time as it passes.

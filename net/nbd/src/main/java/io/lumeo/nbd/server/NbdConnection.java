@@ -171,12 +171,7 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
       exports.writer().onConnected(channel.getRemoteAddress(), this::closeChannel);
       var session =
           NbdServerHandshake.run(
-              stream,
-              tls,
-              exports,
-              resources.limits(),
-              () -> draining,
-              () -> limiter.markEstablished(this));
+              stream, tls, exports, resources.limits(), () -> draining, this::onExportSelected);
       if (session != null) {
         return session;
       }
@@ -190,6 +185,13 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
     exports.writer().close();
     server.onConnectionClosed(this, outcome);
     return null;
+  }
+
+  private void onExportSelected() {
+    limiter.markEstablished(this);
+    if (exports.grant().filter(grant -> !limiter.admitGrantee(this, grant.grantee())).isPresent()) {
+      closeChannel();
+    }
   }
 
   private void configure() throws IOException {

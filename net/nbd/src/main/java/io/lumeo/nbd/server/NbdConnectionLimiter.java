@@ -4,6 +4,7 @@ import io.lumeo.nbd.NbdLimits;
 import java.net.Inet6Address;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.HexFormat;
@@ -28,6 +29,7 @@ final class NbdConnectionLimiter<C> {
   private final NbdLimits limits;
   private final Consumer<C> evict;
   private final Map<C, String> sources = new HashMap<>();
+  private final Map<C, Object> grantees = new HashMap<>();
   private final Set<C> handshaking = new LinkedHashSet<>();
 
   /// Evicted connections that have not ended yet. Each still has a thread, so they are limited too.
@@ -71,9 +73,17 @@ final class NbdConnectionLimiter<C> {
     handshaking.remove(connection);
   }
 
+  /// Counts a connection against its grantee too, who may have many addresses. Returns false if
+  /// that has its share already.
+  synchronized boolean admitGrantee(C connection, Object grantee) {
+    grantees.put(connection, grantee);
+    return Collections.frequency(grantees.values(), grantee) <= limits.connectionsPerAddress();
+  }
+
   /// Removes a connection that has ended.
   synchronized void remove(C connection) {
     sources.remove(connection);
+    grantees.remove(connection);
     handshaking.remove(connection);
     evicted.remove(connection);
   }

@@ -1,6 +1,7 @@
 package io.lumeo.nbd.server;
 
 import io.lumeo.block.BlockDevice;
+import io.lumeo.block.IoLimits;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.nbd.NbdContentId;
@@ -286,7 +287,8 @@ final class NbdRequestProcessor {
       return true;
     }
     var rejection = validate(command, flags, offset, lengthBytes);
-    if (rejection == null && throttle(command, flags, lengthBytes)) {
+    if (rejection == null && session.export().ioLimits().isLimited()) {
+      throttle(command, flags, lengthBytes);
       rejection =
           validate(command, flags, offset, lengthBytes); // the server may be stopping by now
     }
@@ -312,20 +314,29 @@ final class NbdRequestProcessor {
     return draining ? SHUTTING_DOWN : validator.validate(command, flags, offset, lengthBytes);
   }
 
-  /// Applies the export's limits, and returns whether the request has waited. The reader itself
-  /// waits, so a limited client holds no shared thread or memory.
-  private boolean throttle(NbdCommand command, int flags, long lengthBytes) throws IOException {
-    var limits = session.export().ioLimits();
-    if (!limits.isLimited() || command == NbdCommand.FLUSH || command == NbdCommand.BLOCK_STATUS) {
-      return false;
+  /// Applies the export's limits. The reader itself waits, so a limited client holds no shared
+  /// thread or memory. A large request is charged in slices, so that other connections can pass it.
+  private void throttle(NbdCommand command, int flags, long lengthBytes) throws IOException {
+    if (command == NbdCommand.FLUSH || command == NbdCommand.BLOCK_STATUS) {
+      return;
     }
-    boolean unmaps =
-        command == NbdCommand.TRIM
-            || (command == NbdCommand.WRITE_ZEROES && (flags & NbdProtocol.CMD_FLAG_NO_HOLE) == 0);
-    long delayNanos = resources.throttle().reserve(volumeId, limits, unmaps ? 0 : lengthBytes);
-    if (delayNanos == 0) {
-      return false;
+    boolean transfers =
+        command == NbdCommand.READ
+            || command == NbdCommand.WRITE
+            || (flags & NbdProtocol.CMD_FLAG_NO_HOLE) != 0;
+    long leftBytes = transfers ? lengthBytes : 0;
+    for (int count = 1; (count > 0 || leftBytes > 0) && !draining; count = 0) {
+      var limits = session.export().ioLimits();
+      long sliceBytes = Math.min(leftBytes, IoThrottle.SLICE_BYTES);
+      leftBytes -= sliceBytes;
+      long delayNanos = resources.throttle().reserve(volumeId, limits, count, sliceBytes);
+      if (delayNanos > 0) {
+        awaitTurn(delayNanos, limits);
+      }
     }
+  }
+
+  private void awaitTurn(long delayNanos, IoLimits limits) throws IOException {
     replies.endBatch();
     resources
         .throttle()
@@ -338,7 +349,6 @@ final class NbdRequestProcessor {
       throw new EOFException("the client disconnected while its requests were throttled");
     }
     replies.beginBatch();
-    return true;
   }
 
   private boolean reject(
@@ -655,10 +665,10 @@ final class NbdRequestProcessor {
     return null;
   }
 
-  /// CACHE is advisory, so it does nothing if no memory is available.
+  /// CACHE is advisory, so it does nothing on a limited volume, or if no memory is available.
   private boolean cache(long cookie, long offset, long lengthBytes) throws InterruptedException {
     int heldBytes = NativeBufferPool.sizeBytes(CACHE_PIECE_BYTES);
-    if (!acquire(heldBytes)) {
+    if (session.export().ioLimits().isLimited() || !acquire(heldBytes)) {
       reply(NbdCommand.CACHE, cookie, lengthBytes, null);
       return true;
     }

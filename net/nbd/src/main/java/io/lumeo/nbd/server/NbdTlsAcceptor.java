@@ -39,9 +39,13 @@ final class NbdTlsAcceptor {
   Optional<X509Certificate> accept(NbdChannel channel) throws IOException {
     var engine = contexts.get().createSSLEngine();
     engine.setUseClientMode(false);
-    engine.setWantClientAuth(true);
+    var parameters = engine.getSSLParameters();
+    parameters.setWantClientAuth(true);
+    // A finite-field group would let a client cause a hundred times the work.
+    parameters.setNamedGroups(new String[] {"x25519", "secp256r1", "secp384r1", "secp521r1"});
+    engine.setSSLParameters(parameters);
     try {
-      channel.startTls(engine, this::runLimited);
+      channel.startTls(engine, task -> runLimited(task, channel));
     } catch (SSLException e) {
       logRefusal(channel, String.valueOf(e.getMessage()));
       // Closing with unread input resets the connection, and the client could lose the alert. The
@@ -58,10 +62,13 @@ final class NbdTlsAcceptor {
     }
   }
 
-  private void runLimited(Runnable task) {
+  /// An evicted connection uses no processor, so a flood cannot build a queue.
+  private void runLimited(Runnable task, NbdChannel channel) {
     processors.acquireUninterruptibly();
     try {
-      task.run();
+      if (channel.socket().isOpen()) {
+        task.run();
+      }
     } finally {
       processors.release();
     }

@@ -31,7 +31,7 @@ class IoThrottleTest {
     fixture =
         NbdServerFixture.of(
             new MemoryDevice(NbdServerFixture.SIZE),
-            NbdLimits.DEFAULT.withStall(Duration.ofDays(1)));
+            NbdLimits.DEFAULT.withStall(Duration.ofDays(30)));
     fixture.exports.limit("disk", CRAWL);
   }
 
@@ -44,12 +44,12 @@ class IoThrottleTest {
   void stricterLimitDecidesAndReconnectingEarnsNoBurst() {
     var throttle = new IoThrottle(() -> 0);
     var limits = new IoLimits(2, 1000);
-    assertThat(throttle.reserve("a", limits, 0)).isZero();
-    assertThat(throttle.reserve("a", limits, 0)).isZero();
+    assertThat(throttle.reserve("a", limits, 1, 0)).isZero();
+    assertThat(throttle.reserve("a", limits, 1, 0)).isZero();
     throttle.removeIdle();
-    assertThat(throttle.reserve("a", limits, 0)).isEqualTo(SECOND / 2);
-    assertThat(throttle.reserve("a", limits, 6000)).isEqualTo(5 * SECOND);
-    assertThat(throttle.reserve("b", limits, 1000)).isZero();
+    assertThat(throttle.reserve("a", limits, 1, 0)).isEqualTo(SECOND / 2);
+    assertThat(throttle.reserve("a", limits, 1, 6000)).isEqualTo(5 * SECOND);
+    assertThat(throttle.reserve("b", limits, 1, 1000)).isZero();
   }
 
   @Test
@@ -60,11 +60,7 @@ class IoThrottleTest {
       awaitThrottled();
       // Alone, this byte would be within the burst.
       second.request(NbdCommand.READ, 0, 2, 0, 1);
-      fixture.await(_ ->
-          Thread.getAllStackTraces().keySet().stream()
-                  .filter(thread -> LockSupport.getBlocker(thread) instanceof IoThrottle)
-                  .count()
-              == 2);
+      awaitWaiters(2);
 
       fixture.advanceClock(Duration.ofSeconds(4096));
       assertThat(first.simpleReply().error()).isZero();
@@ -86,6 +82,21 @@ class IoThrottleTest {
 
       fixture.exports.limit("disk", IoLimits.NONE);
       assertThat(client.simpleReply()).isEqualTo(new RawNbdClient.SimpleReply(0, 1));
+    }
+  }
+
+  @Test
+  void largeRequestDelaysOtherConnectionsOnlyByASlice() throws IOException {
+    try (var large = fixture.simple();
+        var small = fixture.simple()) {
+      large.request(NbdCommand.CACHE, 0, 1, 0, NbdServerFixture.SIZE);
+      assertThat(large.simpleReply().error()).isZero();
+      large.request(NbdCommand.READ, 0, 2, 0, NbdServerFixture.SIZE);
+      awaitThrottled();
+      small.request(NbdCommand.READ, 0, 3, 0, 1);
+      awaitWaiters(2);
+      fixture.advanceClock(Duration.ofSeconds(IoThrottle.SLICE_BYTES));
+      assertThat(small.simpleReply().error()).isZero();
     }
   }
 
@@ -126,5 +137,13 @@ class IoThrottleTest {
 
   private static long throttledNanos(NbdServerStatistics statistics) {
     return statistics.exports().get("disk").throttledNanos();
+  }
+
+  private void awaitWaiters(int count) {
+    fixture.await(_ ->
+        Thread.getAllStackTraces().keySet().stream()
+                .filter(thread -> LockSupport.getBlocker(thread) instanceof IoThrottle)
+                .count()
+            == count);
   }
 }

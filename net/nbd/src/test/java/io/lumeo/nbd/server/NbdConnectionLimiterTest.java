@@ -90,4 +90,15 @@ class NbdConnectionLimiterTest {
     assertThat(admit(4, "192.0.2.3")).isTrue();
     assertThat(evicted).containsExactly(2);
   }
+
+  @Test
+  void granteeWithManyAddressesGetsTheShareOfOne() {
+    for (int i = 1; i <= 3; i++) {
+      admit(i, "192.0.2." + i);
+      assertThat(limiter.admitGrantee(i, "web1")).isEqualTo(i <= 2);
+    }
+    limiter.remove(3);
+    limiter.remove(2);
+    assertThat(limiter.admitGrantee(4, "web1")).isTrue();
+  }
 }
