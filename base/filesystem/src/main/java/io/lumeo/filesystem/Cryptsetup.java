@@ -52,6 +52,7 @@ public record Cryptsetup(CommandRunner commands, String device, String name) {
             "--key-size=512",
             "--hash=sha256",
             "--offset=" + LuksHeader.DEFAULT_BYTES / BlockDevice.SECTOR_BYTES));
+    sync(keyFile);
     check(run(formatCommand("luks1", keyFile, device), options));
   }
 
@@ -69,6 +70,7 @@ public record Cryptsetup(CommandRunner commands, String device, String name) {
           : new StorageException.InvalidArgument(
               "the new key of '%s' is the same as the old one; choose another".formatted(name));
     }
+    sync(newKey);
     if (newSlot.isEmpty()) {
       check(
           run(
@@ -87,6 +89,11 @@ public record Cryptsetup(CommandRunner commands, String device, String name) {
               List.of(PROGRAM, "luksKillSlot", "--key-file", newKey, device, slot.get()),
               List.of()));
     }
+  }
+
+  /// A key file that was just written would be empty after a power failure, and the volume lost.
+  private void sync(String keyFile) throws IOException {
+    check(run(List.of("sync", "--file-system", "--", keyFile), List.of()));
   }
 
   private Optional<String> slotOf(String keyFile) throws IOException {

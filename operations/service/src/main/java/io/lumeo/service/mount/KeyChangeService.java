@@ -164,6 +164,12 @@ public record KeyChangeService(LocalServiceContext context) {
             }
             if (oldKey != null) {
               editor.removeKey(oldKey, newKey);
+              // The line of a restored volume has the UUID of its predecessor.
+              for (var mountPoint : PersistentMounts.SYSTEM.usingKeyFile(oldKey.name())) {
+                context.warn(
+                    "/etc/fstab still names the old key for %s; if that is this volume, mount it again with --persistent and the new key"
+                        .formatted(mountPoint));
+              }
             }
             return header;
           });

@@ -99,6 +99,14 @@ public record PersistentMounts(FstabFile fstab) {
     }
   }
 
+  /// The mount points whose lines name a key file.
+  List<String> usingKeyFile(Path keyFile) throws IOException {
+    return fstab.entries().stream()
+        .filter(entry -> keyFileIn(entry.options()).equals(Optional.of(keyFile)))
+        .map(FstabFile.Entry::target)
+        .toList();
+  }
+
   /// The options of a line without those that belong to its machine.
   public static List<String> userOptions(List<String> options) {
     return options.stream()
