@@ -382,8 +382,7 @@ public final class SnapshotCopier {
       targetSpace.check(proposal.delta().written());
       var tags = sectors.addTo(request.tags());
       VolumeTags.luksHeaderBytesIn(proposal.snapshot().tags())
-          .map(VolumeTags::encrypted)
-          .ifPresent(tags::add);
+          .ifPresent(bytes -> tags.add(VolumeTags.encrypted(bytes)));
       return begin(beginCopyChange(request, proposal, tags));
     }
 

@@ -3,6 +3,7 @@ package io.lumeo.compatibility.pool;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.compatibility.LumeoUpProcess;
+import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.rig.UserModeLinuxGuest;
 import java.io.IOException;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /// Tests `lumeo volume mount` with kernel NBD devices. The server, the commands and the CSI driver
 /// all run in a guest.
@@ -23,13 +25,15 @@ class MountByNbdClientIT {
   private UserModeLinuxGuest guest;
 
   @BeforeEach
-  void serve() {
-    guest = UserModeLinuxGuest.boot(List.of());
+  void serve(@TempDir Path scratch) {
+    var disk = scratch.resolve("disk");
+    ExternalTool.named("truncate").run("-s", "64M", disk).expectSuccess();
+    guest = UserModeLinuxGuest.boot(List.of(disk));
     guest
         .shell(
             """
             busybox ifconfig lo up
-            mkdir /mnt/vol0
+            mkdir -p /mnt/vol0 /dev/shm
             cat >/run/lumeo <<'SCRIPT'
             #!/bin/sh
             exec %s "$@"
@@ -126,12 +130,13 @@ class MountByNbdClientIT {
   @Nightly
   void keyOfALogicalVolumeIsChanged() {
     guest.loadEncryption();
-    guest.loadLoop();
+
     guest
         .shell(
             """
-            cd /run; echo old >old; echo new >new; truncate -s 64M disk
-            vgcreate vg "$(losetup --find --show disk)"
+            cd /run; echo old >old; echo new >new
+            mount --bind /run/lvm-system /etc/lvm
+            vgcreate vg /dev/ubd?
             ./lumeo volume create local:vg/secret 20M --encrypt --key-file /run/old
             ./lumeo volume change-key local:vg/secret --key-file /run/old --new-key-file /run/new
             lvs -o tags vg/secret | grep key-file=/run/new

@@ -291,6 +291,14 @@ class GuestOnPoolIT {
   @Test
   @Nightly
   void guestOpensAndGrowsAnEncryptedVolume() throws IOException {
+    // The rig's newer libvirt has no secret driver.
+    try (var host =
+        LibvirtDaemon.start(directory.resolve("secrets"), LibvirtDaemon.Release.INSTALLED)) {
+      useEncryptedVolume(host);
+    }
+  }
+
+  private void useEncryptedVolume(LibvirtDaemon host) throws IOException {
     var key = EncryptedVolumeScenario.key(directory, 'a');
     lumeo.run("volume", "create", "secret", "34M", "--encrypt", "--key-file", key).expectSuccess();
     lumeo.run("volume", "grant", "secret", "--user", QEMU_USER).expectSuccess();
@@ -301,18 +309,17 @@ class GuestOnPoolIT {
         .filter(line -> line.contains("virsh"))
         .forEach(line ->
             ExternalTool.named("sh")
-                .with("LIBVIRT_DEFAULT_URI", libvirt.uri())
+                .with("LIBVIRT_DEFAULT_URI", host.uri())
                 .run("-c", line.replace("KEY_FILE", key.toString()))
                 .expectSuccess());
 
-    try (var machine = libvirt.boot("secret", disk("secret"))) {
+    try (var machine = host.boot("secret", disk("secret"))) {
       machine.shell(
           "echo '%s' | dd of=/dev/vda conv=fsync".formatted(EncryptedVolumeScenario.PLAINTEXT));
       lumeo
-          .run(
-              "volume", "resize", "secret", "66M", "--domain", "secret", "--connect", libvirt.uri())
+          .run("volume", "resize", "secret", "66M", "--domain", "secret", "--connect", host.uri())
           .expectSuccess();
-      assertThat(libvirt.virsh("domblkinfo", "secret", "vda").stdout())
+      assertThat(host.virsh("domblkinfo", "secret", "vda").stdout())
           .containsPattern("Capacity: +" + (64 << 20));
     }
     EncryptedVolumeScenario.expectNoSecretIn(directory.resolve("pool"));

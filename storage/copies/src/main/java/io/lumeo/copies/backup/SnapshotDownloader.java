@@ -169,8 +169,7 @@ public final class SnapshotDownloader {
                     VolumeTags.copiedFrom("backup", backup.volume()),
                     VolumeTags.content(identity(backup.tree()))));
     Optional.ofNullable(image.metadata().luksHeaderBytes())
-        .map(VolumeTags::encrypted)
-        .ifPresent(tags::add);
+        .ifPresent(bytes -> tags.add(VolumeTags.encrypted(bytes)));
     var copy =
         begin(
             new Change.BeginCopy(
