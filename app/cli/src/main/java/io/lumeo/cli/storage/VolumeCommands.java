@@ -488,7 +488,7 @@ final class VolumeCommands {
       new KeyChangeService(context).changeRemote(address.path(), credentials, oldKey, newKey);
     }
     var printer = session.printer(options);
-    if (context.dryRun()) {
+    if (options.isDryRun()) {
       return printer.dryRun("change the key of '%s'".formatted(address.path()));
     }
     printer.done(

@@ -5,7 +5,7 @@ import io.lumeo.storage.content.VolumeRange;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/// How an attachment decrypts its volume.
+/// The settings with which an attachment decrypts its volume.
 ///
 /// @param keyFile an absolute path; null to try those in the [LuksKeyRegistry]
 /// @param isKeyTemporary whether the file exists only while the volume is being attached

@@ -8,11 +8,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// An encrypted volume in a real Ceph cluster. Needs root.
 @Nightly
+@Tag("service")
 class EncryptedCephVolumeIT {
   @Test
   void volumeIsMountedGrownAndGetsANewKey(@TempDir Path scratch)

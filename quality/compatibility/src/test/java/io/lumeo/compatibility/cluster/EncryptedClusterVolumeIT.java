@@ -7,11 +7,13 @@ import io.lumeo.testing.Nightly;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// An encrypted volume in a cluster of real processes. Needs root.
 @Nightly
+@Tag("service")
 class EncryptedClusterVolumeIT {
   @Test
   void datanodesHaveNoPlaintext(@TempDir Path scratch) throws IOException {
