@@ -139,7 +139,10 @@ final class VolumeCommands {
         names = "--key-file",
         required = true,
         paramLabel = "FILE",
-        description = "File with the key. On LVM, an absolute path on the volume's host.")
+        description = {
+          "File with the key. On LVM, an absolute path on the volume's host.",
+          "Generate one with 'head -c 32 /dev/urandom | base64'."
+        })
     String keyFile = "";
   }
 

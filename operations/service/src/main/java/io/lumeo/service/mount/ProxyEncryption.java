@@ -61,7 +61,7 @@ record ProxyEncryption(VolumeProxy proxy, Attachment attachment) {
           addPlaintextNode(node, key.argument());
         } catch (StorageException.Failed rejected) {
           problem =
-              "the key in %s does not open '%s' (%s); a snapshot or backup needs the key that its volume had at the time"
+              "the key in %s does not open '%s' (%s); check the file: a snapshot, backup or rollback needs the key that its volume had at the time"
                   .formatted(
                       decryption.isKeyTemporary() ? "the secret" : path,
                       attachment.displayName(),

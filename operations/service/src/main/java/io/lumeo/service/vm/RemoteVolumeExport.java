@@ -48,6 +48,10 @@ public record RemoteVolumeExport(
 
   public List<String> lines() {
     var lines = new ArrayList<>(addresses);
+    lines.addAll(
+        List.of(
+            "",
+            "to mount it on the client, give one of these addresses and --credentials to the command 'volume mount'"));
     lines.addAll(List.of("", "libnbd:", "  nbdinfo " + HumanFormat.shellQuote(libnbd)));
     lines.addAll(
         List.of(
