@@ -253,13 +253,13 @@ export function SetReplicas({ volume, declared, onClose }: OfVolume & { declared
 }
 
 /** A change that needs no input. */
-export function Simple({ volume, verb, action, onClose }: OfVolume & { verb: string; action: string }) {
+export function Simple({ volume, verb, query = {}, action, onClose }: OfVolume & { verb: string; query?: Record<string, string>; action: string }) {
   const { t } = useMessages();
   return (
     <PlanDialog
       title={t.changes.of(action, volume.name)}
       action={action}
-      wish={{ method: 'POST', path: `${pathOf(volume)}/${verb}` }}
+      wish={{ method: 'POST', path: `${pathOf(volume)}/${verb}`, query }}
       isLong
       onClose={onClose}
     />

@@ -78,7 +78,16 @@ function Actions({ volume, all }: Of & { all: Located<Volume>[] }) {
       {capabilities.includes('clone') && <Opener label={t.changes.clone} dialog={(onClose) => <Clone volume={volume} onClose={onClose} />} />}
       {canGrow(volume) && <Opener label={t.actions.grow} dialog={(onClose) => <GrowVolume volume={volume} onClose={onClose} />} />}
       {capabilities.includes('trim') && simple('trim', t.actions.trim)}
-      {volume.attachedBy.length > 0 && simple('detach', t.volumes.forceDetach)}
+      {[...new Set(volume.attachedBy)].map((client) => {
+        const action = `${t.volumes.forceDetach} (${client})`;
+        return (
+          <Opener
+            key={client}
+            label={action}
+            dialog={(onClose) => <Simple volume={volume} verb="detach" query={{ client }} action={action} onClose={onClose} />}
+          />
+        );
+      })}
       {!isSnapshot && isUnlocked !== null && (isUnlocked ? simple('lock', t.changes.lock) : simple('unlock', t.changes.unlock))}
       {!isSnapshot && declared.length > 0 && (
         <Opener label={t.changes.replicas} dialog={(onClose) => <SetReplicas volume={volume} declared={declared} onClose={onClose} />} />

@@ -210,7 +210,15 @@ class RemoteAccessTest {
     lumeo("volume grant a --client web1 --credentials CLIENTS/web1");
     assertDenied("a", tls);
     lumeo("volume rename a renamed");
-    connect("renamed", credentials("web1")).close();
+    connect("attach/1:m:rw:one/renamed", credentials("web1")).close();
+
+    lumeo("volume grant renamed --client log --credentials CLIENTS/log --read-only");
+    connect("attach/2:n:ro:two/renamed", credentials("log")).close();
+    assertThat(refused("volume detach renamed --force")).contains("--client");
+    lumeo("volume revoke renamed --client log");
+    assertThat(lumeo("volume show renamed")).contains("web1@one").doesNotContain("log@two");
+    lumeo("volume detach renamed --force --client web1");
+    assertThat(lumeo("volume show renamed")).doesNotContain("web1@one");
   }
 
   private void assertDenied(String export, SSLContext tls) {

@@ -33,6 +33,11 @@ public record NbdAttachmentId(String id, String machine, boolean writable, Strin
     return new NbdAttachmentId(id, machine, writable, sanitize(client) + "@" + sanitize(owner));
   }
 
+  /// The client that [#ofClient] has added, or an empty string.
+  public String client() {
+    return owner.substring(0, Math.max(0, owner.indexOf('@')));
+  }
+
   /// Whether the same client on the same machine has created both.
   public boolean hasSameOrigin(NbdAttachmentId other) {
     return machine.equals(other.machine) && owner.equals(other.owner);

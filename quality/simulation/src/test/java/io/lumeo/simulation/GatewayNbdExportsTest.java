@@ -101,6 +101,11 @@ class GatewayNbdExportsTest {
         assertThatThrownBy(() -> NbdClient.connect(addresses.getLast(), "attach" + two))
             .hasMessageContaining("attached by local@one");
 
+        var clone = "attach/3:m:rw:one/reconnect/data";
+        assertThatThrownBy(() -> NbdClient.connect(addresses.getLast(), clone))
+            .hasMessageContaining("attached by local@one");
+        write(first, 0, BLOCK, 1);
+
         // The server's threads need real time, in which a simulated deadline may pass.
         Awaitility.await()
             .atMost(TestTimeouts.HANG)
@@ -113,6 +118,34 @@ class GatewayNbdExportsTest {
         assertThatThrownBy(() -> write(returned, 0, BLOCK, 9)).hasMessageContaining("taken over");
         assertThat(read(second, 0, BLOCK)).isEqualTo(filled(BLOCK, 1));
         write(second, 0, BLOCK, 2);
+      }
+    });
+  }
+
+  @Test
+  void readerYieldsTheLeaseOnceNoWriterIsConnected() throws Exception {
+    var one = "/1:m:ro:one/reconnect/data";
+    var attach = "attach/2:n:rw:two/reconnect/data";
+    var patiently = Awaitility.await().atMost(TestTimeouts.HANG).ignoreExceptions();
+    beside(() -> {
+      NbdClient.connect(addresses.getFirst(), "attach" + one).close();
+      try (var reader = NbdClient.connect(addresses.getFirst(), "attached" + one)) {
+        try (var guest = NbdClient.connect(addresses.getFirst(), "reconnect/data")) {
+          write(guest, 0, BLOCK, 1);
+          guest.flush();
+          assertThatThrownBy(() -> NbdClient.connect(addresses.getLast(), attach))
+              .hasMessageContaining("in use");
+        }
+        try (var mount =
+            patiently.until(
+                () -> NbdClient.connect(addresses.getLast(), "exclusive/1/data"), _ -> true)) {
+          write(mount, 0, BLOCK, 2);
+          assertThat(read(reader, 0, BLOCK)).isEqualTo(filled(BLOCK, 2));
+        }
+        patiently.untilAsserted(() -> {
+          assertThat(read(reader, 0, BLOCK)).isEqualTo(filled(BLOCK, 2)); // takes a free lease
+          NbdClient.connect(addresses.getLast(), attach).close();
+        });
       }
     });
   }

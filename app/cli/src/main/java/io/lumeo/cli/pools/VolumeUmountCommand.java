@@ -37,8 +37,14 @@ final class VolumeUmountCommand implements Callable<Integer> {
   @Option(
       names = "--force",
       description =
-          "Discard unwritten data if the server is down, or release the volume from other machines.")
+          "Discard unwritten data if the server is down, or release the volume from another machine.")
   private boolean force;
+
+  @Option(
+      names = "--client",
+      paramLabel = "NAME",
+      description = "The machine that --force releases it from: CLIENT or CLIENT@HOST.")
+  private @Nullable String client;
 
   VolumeUmountCommand(CliSession session) {
     this.session = session;
@@ -49,7 +55,15 @@ final class VolumeUmountCommand implements Callable<Integer> {
   public Integer call() throws StorageSystemException, IOException {
     var context =
         session.context(change.selector(configuration), change.output, change.dryRun, false);
-    var mount = new MountService(context).unmount(target, force, persistent);
+    if (client != null && persistent) {
+      throw new StorageSystemException.InvalidArgument(
+          "--persistent cannot change the fstab of another machine; omit it or --client");
+    }
+    var service = new MountService(context);
+    var mount =
+        client == null
+            ? service.unmount(target, force, persistent)
+            : service.detachClient(target, client, force);
     var printer = change.output.to(session.console());
     var name = mount.displayName();
     boolean isDevice = mount.mountPoint() == null;

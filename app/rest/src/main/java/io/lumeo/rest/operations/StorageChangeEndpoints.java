@@ -95,10 +95,13 @@ record StorageChangeEndpoints(StorageSystemRegistry systems) implements Endpoint
             "returns a volume's unused blocks to the pool",
             (context, call) -> new VolumeService(context).trim(ref(call))),
         change(
-            "POST",
-            VOLUME + "/detach",
-            "takes a volume from the other machines that have attached it",
-            (context, call) -> new VolumeService(context).detachRemote(ref(call))),
+                "POST",
+                VOLUME + "/detach",
+                "takes a volume from another machine that has attached it",
+                (context, call) ->
+                    new VolumeService(context)
+                        .detachRemote(ref(call), call.query("client").orElse(null)))
+            .queryParam("client", "string"),
         change(
             "POST",
             VOLUME + "/unlock",

@@ -300,6 +300,21 @@ public final class AttachedVolume {
           "volume %s is being written through another gateway; stop that client first"
               .formatted(name));
     }
+    return releaseForSuccessor();
+  }
+
+  /// Whether it has one attachment, which does not [keep the lease][#keepLease].
+  boolean canYield() {
+    return users == 1 && leaseKeepers.isEmpty() && !isDetaching();
+  }
+
+  /// Hands the lease over at once. The clients that have made changes must be gone.
+  CompletableFuture<Ack> yieldLease() {
+    changes = 0; // lets the remaining clients stand by
+    return releaseForSuccessor();
+  }
+
+  private CompletableFuture<Ack> releaseForSuccessor() {
     handedOver =
         new ClusterException(
             Code.LEASE_LOST,

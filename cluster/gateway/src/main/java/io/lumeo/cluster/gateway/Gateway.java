@@ -134,7 +134,7 @@ public final class Gateway implements RpcHandler {
   /// @throws io.lumeo.block.StorageException.Busy if another gateway still serves it after four
   ///   lease times
   public ReplicatedVolume attach(String volume) throws IOException {
-    return await(retrying(() -> locate(volume, false)).thenApply(found -> wrap(found, false)));
+    return await(retrying(() -> acquire(volume)).thenApply(found -> wrap(found, false)));
   }
 
   /// Like [#attach], but succeeds while another gateway serves the volume; see [MigratableVolume].
@@ -195,6 +195,7 @@ public final class Gateway implements RpcHandler {
           withLease(lease, volume -> volume.readDurably(offset, lengthBytes))
               .thenApply(DatanodeRequest.DataReply::new);
       case GatewayRequest.HandOverLease(var lease) -> withLease(lease, AttachedVolume::handOver);
+      case GatewayRequest.YieldLease(var lease) -> withLease(lease, this::yieldLease);
       case GatewayRequest.Echo(var payload) ->
           CompletableFuture.completedFuture(new DatanodeRequest.DataReply(payload));
     };
@@ -220,6 +221,24 @@ public final class Gateway implements RpcHandler {
     return ClusterException.failure(
         lastAttach.isDone() && volume == null ? Code.LEASE_LOST : Code.BUSY,
         "gateway %s does not hold this lease".formatted(settings.node()));
+  }
+
+  /// Acquires a lease that is free, or that another gateway holds only for readers.
+  private CompletableFuture<LeaseLocation> acquire(String volume) {
+    return context.then(
+        locate(volume, true),
+        found ->
+            found instanceof LeaseLocation.Local
+                ? CompletableFuture.completedFuture(found)
+                : context.then(
+                    MigratableVolume.requestYield(context, found), _ -> locate(volume, false)));
+  }
+
+  private CompletableFuture<Ack> yieldLease(AttachedVolume volume) {
+    var shared = opened.get(volume.lease().volume());
+    return shared != null && shared.isOnlyReading(volume) && volume.canYield()
+        ? volume.yieldLease()
+        : recall(volume);
   }
 
   private CompletableFuture<Ack> recall(AttachedVolume volume) {

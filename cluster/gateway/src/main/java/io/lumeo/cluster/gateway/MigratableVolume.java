@@ -12,14 +12,17 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.GatewayRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.nbd.NbdContentId;
+import io.lumeo.storage.naming.RemoteAttachmentTags;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -51,6 +54,9 @@ public final class MigratableVolume {
   private final @Nullable Long branch;
 
   private final CompletableFuture<Ack> closed = new CompletableFuture<>();
+
+  /// The open devices that have made a change.
+  private final Set<ReplicatedVolume> writers = ConcurrentHashMap.newKeySet();
 
   /// Where the lease was last seen.
   private volatile LeaseLocation location;
@@ -170,7 +176,7 @@ public final class MigratableVolume {
   }
 
   /// Makes a standby acquire the lease, as its first change would. Without `force`, it acquires
-  /// only a free lease, and otherwise fails with `BUSY`.
+  /// only a lease that is free or held for readers, and otherwise fails with `BUSY`.
   CompletableFuture<Ack> acquireLease(boolean force) {
     return context.onLoop(() -> {
       if (!isStandby()) {
@@ -183,7 +189,7 @@ public final class MigratableVolume {
         return result;
       }
       return context.then(
-          locator.get().thenApply(this::moveTo),
+          context.then(requestYield(context, location), _ -> locator.get()).thenApply(this::moveTo),
           _ ->
               location instanceof Remote holder
                   ? ClusterException.failure(
@@ -192,6 +198,36 @@ public final class MigratableVolume {
                           .formatted(name(), holder.address()))
                   : GatewayContext.done());
     });
+  }
+
+  void addWriter(ReplicatedVolume device) {
+    if (!writers.contains(device)) { // takes no lock
+      writers.add(device);
+    }
+  }
+
+  void removeWriter(ReplicatedVolume device) {
+    writers.remove(device);
+  }
+
+  /// Whether its clients use `held`, and could continue without the lease.
+  boolean isOnlyReading(AttachedVolume held) {
+    return branch != null && writers.isEmpty() && location.equals(new Local(held));
+  }
+
+  /// Asks the holder for a lease that it may have only because of read-only attachments. Completes
+  /// normally even if it refuses, because the caller's next attempt reports that.
+  static CompletableFuture<Ack> requestYield(GatewayContext context, LeaseLocation found) {
+    return found instanceof Remote holder
+            && RemoteAttachmentTags.areOnlyReaders(holder.attachments().values())
+        ? context
+            .network()
+            .call(
+                holder.address(),
+                new GatewayRequest.YieldLease(holder.lease()),
+                context.timings().replica())
+            .exceptionally(_ -> Ack.OK)
+        : GatewayContext.done();
   }
 
   CompletableFuture<Boolean> hasLostLease() {

@@ -17,8 +17,10 @@ import java.lang.foreign.ValueLayout;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -93,7 +95,7 @@ public final class ReplicatedVolume implements BlockDevice {
   public void write(long offset, MemorySegment source) throws IOException {
     checkChange(offset, source.byteSize());
     var data = copy(source);
-    GatewayFutures.await(volume.change(attached -> attached.write(offset, data, false)));
+    GatewayFutures.await(change(attached -> attached.write(offset, data, false)));
   }
 
   @Override
@@ -101,7 +103,7 @@ public final class ReplicatedVolume implements BlockDevice {
     checkChange(offset, source.byteSize());
     var data = copy(source);
     GatewayFutures.await(
-        volume.change(attached ->
+        change(attached ->
             honorsAsyncWal
                 ? attached.writeThroughUnlessAsync(offset, data)
                 : attached.write(offset, data, true)));
@@ -117,15 +119,14 @@ public final class ReplicatedVolume implements BlockDevice {
   @Override
   public void discard(long offset, long lengthBytes) throws IOException {
     checkChange(offset, lengthBytes);
-    GatewayFutures.await(volume.change(attached -> attached.trim(offset, lengthBytes)));
+    GatewayFutures.await(change(attached -> attached.trim(offset, lengthBytes)));
   }
 
   @Override
   public void writeZeroes(long offset, long lengthBytes, WriteZeroesMode mode) throws IOException {
     checkChange(offset, lengthBytes);
     GatewayFutures.await(
-        volume.change(
-            attached -> attached.zero(offset, lengthBytes, mode == WriteZeroesMode.MAY_PUNCH)));
+        change(attached -> attached.zero(offset, lengthBytes, mode == WriteZeroesMode.MAY_PUNCH)));
   }
 
   /// Reports data and holes. Sharing is unknown here, so all data is reported as `SHARED`, which
@@ -168,6 +169,7 @@ public final class ReplicatedVolume implements BlockDevice {
   public void close() throws IOException {
     if (closed.compareAndSet(false, true)) {
       attachmentStore.stopKeepingLease();
+      volume.removeWriter(this);
       GatewayFutures.await(
           volume
               .close()
@@ -220,5 +222,10 @@ public final class ReplicatedVolume implements BlockDevice {
       throw new StorageException.Failed("volume %s is closed; attach it again".formatted(name()));
     }
     checkRange(offset, lengthBytes);
+  }
+
+  private CompletableFuture<Ack> change(Function<AttachedVolume, CompletableFuture<Ack>> change) {
+    volume.addWriter(this);
+    return volume.change(change);
   }
 }

@@ -30,7 +30,8 @@ final class RpcAccessPolicy {
       case DatanodeRequest.Mutation _,
           DatanodeRequest.Flush _,
           GatewayRequest.ReadVolume _,
-          GatewayRequest.HandOverLease _ ->
+          GatewayRequest.HandOverLease _,
+          GatewayRequest.YieldLease _ ->
           gateway;
       case DatanodeRequest.PrepareReplicas _,
           DatanodeRequest.Resync _,

@@ -24,6 +24,10 @@ public sealed interface GatewayRequest<R extends Record> extends ClusterRequest<
   /// `BUSY` if they have not flushed their last write.
   record HandOverLease(VolumeLease lease) implements GatewayRequest<Ack> {}
 
+  /// Releases a lease if no connected client has written, and all can continue on a standby.
+  /// Otherwise fails with `BUSY`. Since protocol 1.2.
+  record YieldLease(VolumeLease lease) implements GatewayRequest<Ack> {}
+
   /// Like [DatanodeRequest.Echo]. Since protocol 1.2.
   record Echo(MemorySegment payload) implements GatewayRequest<DatanodeRequest.DataReply> {}
 }

@@ -135,9 +135,10 @@ final class NbdClientExports implements NbdExportProvider {
     return export;
   }
 
-  /// Whether the client reconnects, and was told a size below `sizeBytes`.
+  /// Whether the client reconnects, and was told a size below `sizeBytes`. A fenced client is
+  /// excluded, because it could take the volume back on a new connection.
   boolean isOutdated(long sizeBytes) {
-    return reconnectingSizeBytes < sizeBytes;
+    return reconnectingSizeBytes < sizeBytes && !writer.isFenced();
   }
 
   private NbdExport openPermitted(String name, boolean reconnects) throws IOException {

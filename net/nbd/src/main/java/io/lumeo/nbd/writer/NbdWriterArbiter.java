@@ -25,6 +25,8 @@ final class NbdWriterArbiter {
   /// Limits the tags that clients with a read-only grant can create.
   private static final int MAX_READERS = 64;
 
+  private static final int MAX_READERS_PER_CLIENT = 8;
+
   /// A guest counts as idle after this fraction of the grace period.
   private static final int IDLE_DIVISOR = 5;
 
@@ -59,7 +61,7 @@ final class NbdWriterArbiter {
                 if (System.nanoTime() - idleAtNanos >= 0) {
                   fenceIdleGuests(writer, counts);
                 }
-                return obstacle(writer);
+                return obstacle(writer, List.of());
               })
           .ifPresent(reason ->
               writer.fence(
@@ -89,6 +91,12 @@ final class NbdWriterArbiter {
     admit(writer);
   }
 
+  /// Registers the connection of a read-only attachment.
+  void admitReader(FencedWriterDevice reader) {
+    reader.fence("'%s' is attached read-only".formatted(reader.volume));
+    writers.add(reader);
+  }
+
   void leave(FencedWriterDevice writer) {
     writers.remove(writer);
   }
@@ -99,31 +107,20 @@ final class NbdWriterArbiter {
   /// @throws StorageException.Busy if the volume has another writer
   synchronized void attach(FencedWriterDevice client, NbdAttachmentId wanted, boolean takeOver)
       throws IOException {
-    var replaced =
-        attachments(client).stream()
-            .filter(it -> !it.equals(wanted))
-            .filter(it ->
-                (takeOver && it.writable())
-                    || (it.hasSameOrigin(wanted) && !isConnectedFromElsewhere(it, client)))
-            .toList();
-    if (!replaced.isEmpty()) {
-      // Another server gives up the lease only when the record is gone.
-      client.store.update(List.of(), replaced.stream().map(NbdAttachmentId::toString).toList());
-      replaced.forEach(it ->
-          LOG.log(
-              Level.WARNING,
-              "{0} replaces {1} on volume {2}",
-              wanted.owner(),
-              it.owner(),
-              client.volume));
-    }
     if (takeOver) {
+      // Another server gives up the lease only when the record is gone.
+      var displaced =
+          attachments(client).stream().filter(it -> it.writable() && !it.equals(wanted)).toList();
+      if (!displaced.isEmpty()) {
+        replace(client, displaced, List.of());
+      }
       writers.stream()
-          .filter(it -> !(it.identity instanceof Local))
+          .filter(it -> !(it.identity instanceof Local) && !it.isFenced())
           .forEach(it -> displace(it, client));
     }
+
     if (wanted.writable()) {
-      var refusal = await(() -> obstacleWithLease(client, takeOver || !replaced.isEmpty()));
+      var refusal = await(() -> obstacleWithLease(client, wanted, takeOver));
       if (refusal.isPresent()) {
         throw new StorageException.Busy(
             refusal.get()
@@ -131,12 +128,48 @@ final class NbdWriterArbiter {
                     ? "; stop that writer first"
                     : "; stop that writer first, or use --take-over if its machine is down"));
       }
-    } else if (attachments(client).size() >= MAX_READERS) {
-      throw new StorageException.Busy(
-          "'%s' has %d attachments already".formatted(client.volume, MAX_READERS));
+    } else {
+      requireReaderSlot(client, wanted);
     }
-    client.store.update(List.of(wanted.toString()), List.of());
+    replace(client, abandoned(client, wanted), List.of(wanted.toString()));
     LOG.log(Level.INFO, "{0} has attached volume {1}", wanted.owner(), client.volume);
+  }
+
+  /// The attachments that the machine of `wanted` seems to have left behind. That is certain for a
+  /// writer only with the lease, which a reader does not acquire.
+  private List<NbdAttachmentId> abandoned(FencedWriterDevice client, NbdAttachmentId wanted)
+      throws IOException {
+    return attachments(client).stream()
+        .filter(it -> !it.equals(wanted) && it.hasSameOrigin(wanted))
+        .filter(
+            it -> (wanted.writable() || !it.writable()) && !isConnectedFromElsewhere(it, client))
+        .toList();
+  }
+
+  private static void replace(
+      FencedWriterDevice client, List<NbdAttachmentId> removed, List<String> added)
+      throws IOException {
+    client.store.update(added, removed.stream().map(NbdAttachmentId::toString).toList());
+    for (var old : removed) {
+      LOG.log(
+          old.writable() ? Level.WARNING : Level.INFO,
+          "{0} replaces {1} on volume {2}",
+          client.connection.peer(),
+          old.owner(),
+          client.volume);
+    }
+  }
+
+  private void requireReaderSlot(FencedWriterDevice client, NbdAttachmentId wanted)
+      throws IOException {
+    var abandoned = abandoned(client, wanted);
+    var kept = attachments(client).stream().filter(it -> !abandoned.contains(it)).toList();
+    long own = kept.stream().filter(it -> it.client().equals(wanted.client())).count();
+    if (kept.size() >= MAX_READERS || own >= MAX_READERS_PER_CLIENT) {
+      throw new StorageException.Busy(
+          "'%s' has %d attachments already, %d of them by this client; detach one first"
+              .formatted(client.volume, kept.size(), own));
+    }
   }
 
   /// Fences and disconnects a connection whose attachment is no longer recorded, and returns
@@ -167,18 +200,19 @@ final class NbdWriterArbiter {
   }
 
   /// Only the holder of the lease knows all writers.
-  private Optional<String> obstacleWithLease(FencedWriterDevice client, boolean handOver)
-      throws IOException {
+  private Optional<String> obstacleWithLease(
+      FencedWriterDevice client, NbdAttachmentId wanted, boolean handOver) throws IOException {
     try {
       client.store.acquireLease(handOver);
     } catch (StorageException.Busy e) {
-      return obstacle(client).or(() -> Optional.of(String.valueOf(e.getMessage())));
+      return obstacle(client, List.of()).or(() -> Optional.of(String.valueOf(e.getMessage())));
     }
-    return obstacle(client);
+    return obstacle(client, abandoned(client, wanted));
   }
 
-  private Optional<String> obstacle(FencedWriterDevice client) throws IOException {
-    var recorded = attachments(client);
+  private Optional<String> obstacle(FencedWriterDevice client, List<NbdAttachmentId> abandoned)
+      throws IOException {
+    var recorded = attachments(client).stream().filter(it -> !abandoned.contains(it)).toList();
     for (var attachment : recorded) {
       if (attachment.writable() && !client.identity.equals(new Remote(attachment))) {
         return Optional.of("'%s' is attached by %s".formatted(client.volume, attachment.owner()));

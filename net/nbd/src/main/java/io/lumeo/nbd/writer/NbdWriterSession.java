@@ -68,7 +68,7 @@ public final class NbdWriterSession implements AutoCloseable {
   private Runnable disconnect = () -> {};
   private @Nullable String host;
   private @Nullable String grantee;
-  private @Nullable Claim claim;
+  private volatile @Nullable Claim claim;
 
   /// @param server the addresses that the server listens on
   public NbdWriterSession(NbdWriterRegistry registry, List<SocketAddress> server) {
@@ -118,7 +118,14 @@ public final class NbdWriterSession implements AutoCloseable {
 
   /// The device for the requests to the export that was opened last.
   public BlockDevice device(NbdExport export) {
-    return claim == null ? export.device() : claim.device();
+    var current = claim;
+    return current == null ? export.device() : current.device();
+  }
+
+  /// Whether the connection can never write again. Any thread may call this.
+  public boolean isFenced() {
+    var current = claim;
+    return current != null && current.device().isFenced();
   }
 
   @Override
@@ -181,7 +188,7 @@ public final class NbdWriterSession implements AutoCloseable {
   }
 
   /// Returns a description if the client gets an export without data.
-  private static Optional<String> execute(Request request, Claim claim, boolean readOnly)
+  private Optional<String> execute(Request request, Claim claim, boolean readOnly)
       throws IOException {
     var device = claim.device();
     if (!(device.identity instanceof NbdWriterIdentity.Remote(var attachment))) {
@@ -204,13 +211,14 @@ public final class NbdWriterSession implements AutoCloseable {
         }
         yield isRecorded ? Optional.empty() : Optional.of("");
       }
-      default ->
-          Optional.of(
-              attach(
-                  device,
-                  attachment,
-                  request.prefix().equals(NbdExportPrefix.TAKE_OVER),
-                  readOnly));
+      default -> {
+        if (!attachment.writable()) {
+          registry.chargeReader(claim.uuid(), attachment.client());
+        }
+        yield Optional.of(
+            attach(
+                device, attachment, request.prefix().equals(NbdExportPrefix.TAKE_OVER), readOnly));
+      }
     };
   }
 
@@ -237,7 +245,7 @@ public final class NbdWriterSession implements AutoCloseable {
     if (attachment.writable()) {
       hold(device, "'%s' is attached by %s".formatted(device.volume, attachment.owner()));
     } else {
-      device.fence("'%s' is attached read-only".formatted(device.volume));
+      device.arbiter().admitReader(device);
     }
     Thread.ofVirtual().start(() -> disconnectWhenReleased(claim));
   }

@@ -107,6 +107,7 @@ class NbdWriterSessionTest {
     source.flush();
     open("", "reconnect/v").write(0, DATA);
     assertRefused(source, "taken over");
+    assertThat(sessions).extracting(NbdWriterSession::isFenced).containsExactly(true, true, false);
   }
 
   @Test
@@ -204,6 +205,41 @@ class NbdWriterSessionTest {
     full = true;
     open("c", "attach/3:o:ro:three/v");
     assertThat(recorded).containsExactly("1:m:rw:web@one", "2:n:ro:web@two");
+  }
+
+  @Test
+  void readOnlyMountOfACloneEvictsNobody() throws IOException {
+    open("a", "attach" + ONE);
+    open("b", "attach/2:m:ro:one/v");
+    open("b", "attached/2:m:ro:one/v");
+    open("c", "attach/3:m:ro:one/v");
+
+    assertThat(recorded).hasSize(3);
+  }
+
+  @Test
+  void readerCannotFillAllSlots() throws IOException {
+    for (int i = 0; i < 8; i++) {
+      open("a", "attach/1:m%d:ro:one/v".formatted(i));
+    }
+
+    assertThatThrownBy(() -> open("a", "attach/1:n:ro:one/v"))
+        .hasMessageContaining("8 of them by this client");
+    open("a", "attach/2:m0:ro:one/v"); // after a reboot
+    open("", "attach/1:n:ro:one/v");
+  }
+
+  @Test
+  void readerCannotAttachInALoop() throws IOException {
+    assertThatThrownBy(
+            () -> {
+              for (int i = 0; i < 1000; i++) {
+                open("a", "attach/%d:m:ro:one/v".formatted(i));
+                sessions.getLast().close();
+              }
+            })
+        .hasMessageContaining("too often");
+    open("", "attach/1:n:ro:one/v");
   }
 
   private static void assertRefused(BlockDevice device, String reason) {

@@ -349,6 +349,9 @@ public record AttachmentService(
   /// A server takes a moment to notice a disconnect.
   void requireNoClient(String system, Volume volume) throws StorageSystemException, IOException {
     DEVICES.removeIfIncomplete(volume.uuid());
+    if (RemoteAttachmentTags.areOnlyReaders(RemoteAttachmentTags.valuesIn(volume.tags()))) {
+      return; // they keep it open, so only its server can tell whether it also has a writer
+    }
     var retries = new RetryWindow(Duration.ofSeconds(3), Duration.ofMillis(200));
     while (context.read(system, (storage, _) -> storage.isInUse(volume.uuid()))) {
       if (!retries.awaitNextAttempt()) {

@@ -17,6 +17,7 @@ import io.lumeo.filesystem.MountTable;
 import io.lumeo.filesystem.SysfsBlockDevice;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
@@ -55,6 +56,7 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
   static final String PROXY_EXITED = "its qemu-storage-daemon has exited";
 
   private static final Logger LOG = System.getLogger(DeviceAttacher.class.getName());
+  private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(15);
   private static final Path BLOCK_DEVICES = Path.of("/sys/block");
   private static final String RECORD = ".json";
   private static final String WATCHED = "watched";
@@ -167,9 +169,42 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
 
   /// The reason why an attachment cannot do I/O now, if there is a visible one.
   Optional<String> problem(Attachment attachment) throws IOException {
-    return hasLostProxy(attachment)
-        ? Optional.of(PROXY_EXITED)
-        : attachment.source().serverProblem();
+    if (hasLostProxy(attachment)) {
+      return Optional.of(PROXY_EXITED);
+    }
+    // The proxy's connection may work although a new one fails, as during a DNS outage.
+    var problem = attachment.source().serverProblem();
+    return problem.isPresent() && attachment.isRemote() && completesRead(attachment)
+        ? Optional.empty()
+        : problem;
+  }
+
+  /// A flush would prove nothing, because QEMU omits it if there was no write. Another process
+  /// reads, because the read cannot be interrupted.
+  private boolean completesRead(Attachment attachment) throws IOException {
+    var device = device(attachment.id());
+    if (device.isEmpty()) {
+      return false;
+    }
+    var reader =
+        tools()
+            .start(
+                "coreutils",
+                new ProcessBuilder(
+                    "dd",
+                    "if=" + device.get(),
+                    "of=/dev/null",
+                    "bs=4k",
+                    "count=1",
+                    "iflag=direct"));
+    try {
+      return reader.waitFor(PROBE_TIMEOUT) && reader.exitValue() == 0;
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted while reading " + device.get());
+    } finally {
+      reader.destroy();
+    }
   }
 
   boolean hasLostProxy(Attachment attachment) throws IOException {

@@ -219,7 +219,8 @@ public record MountService(
     var status = match.status().orElse(null);
     var entry = persistent ? fstabEntry(what, match).orElse(null) : null;
     if (status == null && entry == null) {
-      if (match.uuid().isPresent() && releaseRemoteAttachments(StorageAddress.parse(what), force)) {
+      if (match.uuid().isPresent()
+          && releaseRemoteAttachments(StorageAddress.parse(what), null, force)) {
         return new MountView(match.name(), null, null, false, null, false);
       }
       var marker = match.marker().orElse(null);
@@ -248,6 +249,17 @@ public record MountService(
             status.device())
         : new MountView(
             Objects.requireNonNull(entry).source(), null, entry.target(), false, null, false);
+  }
+
+  /// Takes a volume from one other machine, and leaves any attachment on this host.
+  ///
+  /// @param client `CLIENT` or `CLIENT@HOST`
+  /// @throws StorageSystemException unless `force` is set and exactly one machine matches
+  /// @throws IOException if the configuration or the audit log is inaccessible
+  public MountView detachClient(String volume, String client, boolean force)
+      throws StorageSystemException, IOException {
+    releaseRemoteAttachments(StorageAddress.parse(volume), client, force);
+    return new MountView(volume, null, null, false, null, false);
   }
 
   /// Checks that no volume is attached from a pool.
@@ -279,16 +291,19 @@ public record MountService(
   }
 
   /// Returns false unless other machines have attached the volume.
-  private boolean releaseRemoteAttachments(StorageAddress address, boolean force)
+  private boolean releaseRemoteAttachments(
+      StorageAddress address, @Nullable String client, boolean force)
       throws StorageSystemException, IOException {
     var lookup = VolumeLookup.any(address);
     var volume = context.read(address.system(), (_, names) -> lookup.resolve(names));
     if (!force) {
       RemoteAttachmentTags.checkNone(volume.name(), volume.tags());
     }
-    var owners = RemoteAttachmentTags.ownersIn(volume.tags());
+    var owners =
+        RemoteAttachmentTags.ownersIn(
+            RemoteAttachmentTags.select(volume.name(), volume.tags(), client));
     if (!owners.isEmpty() && !context.dryRun()) {
-      new VolumeService(context).detachRemote(lookup);
+      new VolumeService(context).detachRemote(lookup, client);
       context.warn("I/O now fails on " + String.join(", ", owners));
     }
     return !owners.isEmpty();

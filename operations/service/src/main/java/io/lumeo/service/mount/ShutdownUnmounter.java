@@ -118,6 +118,9 @@ public final class ShutdownUnmounter {
             .sorted(Comparator.comparingInt(ShutdownUnmounter::depth).reversed());
     for (var status : innermostFirst.toList()) {
       try {
+        if (status.attachment().isRemote()) {
+          awaitWritten(status);
+        }
         VolumeMounter.unmount(status.attachment().id(), true);
       } catch (IOException e) {
         flush(status);
@@ -137,12 +140,11 @@ public final class ShutdownUnmounter {
 
   /// No local server can start any more, so its users would wait in vain.
   private static void abortUnserved(Consumer<String> warnings) throws IOException {
-    var retries = new RetryWindow(STALL_TIMEOUT, POLL);
+
     for (var attachment : DEVICES.list(it -> !it.isDirect()).keySet()) {
       DEVICES.recover(attachment);
-      boolean mayReturn = attachment.isRemote() && !attachment.source().readOnly();
-      while (mayReturn) {
-        mayReturn = attachment.source().serverProblem().isPresent() && retries.awaitNextAttempt();
+      if (attachment.isRemote() && !DEVICES.hasLostProxy(attachment)) {
+        continue; // its server may return; see abortIfStalled
       }
       DEVICES
           .problem(attachment)
@@ -169,6 +171,15 @@ public final class ShutdownUnmounter {
       var jobs = TOOLS.run(SYSTEMD, List.of("systemctl", "list-jobs", "--full", "--no-legend"));
       idle = OTHER_STOP_JOB.matcher(jobs.output()).find() ? 0 : idle + 1;
     } while (idle < 2 && retries.awaitNextAttempt());
+  }
+
+  /// Returns when the server has all cached data, or [#abortIfStalled] has given up and reported
+  /// it.
+  private static void awaitWritten(AttachmentStatus status) throws IOException {
+    for (var mountPoint : status.mountPoints()) {
+      TOOLS.run("coreutils", List.of("sync", "--file-system", mountPoint));
+    }
+    TOOLS.run("coreutils", List.of("sync", status.device()));
   }
 
   private static int depth(AttachmentStatus status) {

@@ -9,6 +9,7 @@ import io.lumeo.service.change.ChangeSet;
 import io.lumeo.service.cluster.RemoteAccessPoint;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.RemoteAttachmentTags;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeGrant;
 import io.lumeo.storage.plan.Change;
@@ -89,7 +90,7 @@ public record VolumeAccessService(ServiceContext context) {
         });
   }
 
-  /// Removes a grant, which ends the connections that use it.
+  /// Removes a grant, which ends the connections and remote attachments that use it.
   ///
   /// @param allVolumes whether to remove the grantee's other grants in the system too
   /// @throws StorageSystemException if the volume or the grant does not exist
@@ -113,8 +114,7 @@ public record VolumeAccessService(ServiceContext context) {
                     .formatted(volume.name(), grantee));
           }
           int kept = granted.size() - revoked.size();
-          return ChangeSet.of(
-                  revoked.stream().map(it -> replace(it, held(it, grantee), List.of())).toList())
+          return ChangeSet.of(revoked.stream().map(it -> revocation(it, grantee)).toList())
               .withSummary(
                   "%s can no longer use %s, and is disconnected%s"
                       .formatted(
@@ -131,6 +131,14 @@ public record VolumeAccessService(ServiceContext context) {
     var removed = new TreeSet<>(old.stream().map(VolumeGrant::tag).toList());
     removed.removeAll(added);
     return new Change.SetTags(volume.uuid(), added, removed);
+  }
+
+  private static Change revocation(Volume volume, Grantee grantee) {
+    var removed = new TreeSet<>(held(volume, grantee).stream().map(VolumeGrant::tag).toList());
+    if (grantee.kind() == VolumeGrant.GranteeKind.CLIENT) {
+      removed.addAll(RemoteAttachmentTags.ofClient(grantee.name(), volume.tags()));
+    }
+    return new Change.SetTags(volume.uuid(), new TreeSet<>(), removed);
   }
 
   private static List<VolumeGrant> held(Volume volume, Grantee grantee) {

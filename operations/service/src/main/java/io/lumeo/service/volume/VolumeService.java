@@ -169,16 +169,18 @@ public record VolumeService(ServiceContext context) {
     return change(ref, (_, volume) -> ChangeSet.of(new Change.Trim(volume.uuid())));
   }
 
-  /// Ends the attachments of a volume on other machines. All their I/O fails from then on.
+  /// Ends the attachment of a volume on another machine. All its I/O fails from then on.
   ///
+  /// @param client `CLIENT` or `CLIENT@HOST`; may be null if only one machine has attached it
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeSetResult detachRemote(VolumeLookup ref) throws StorageSystemException, IOException {
+  public ChangeSetResult detachRemote(VolumeLookup ref, @Nullable String client)
+      throws StorageSystemException, IOException {
     return change(
         ref,
         (_, volume) -> {
-          var tags = RemoteAttachmentTags.of(RemoteAttachmentTags.valuesIn(volume.tags()));
+          var tags = RemoteAttachmentTags.select(volume.name(), volume.tags(), client);
           return ChangeSet.of(
               new Change.SetTags(volume.uuid(), new TreeSet<>(), new TreeSet<>(tags)));
         });

@@ -148,7 +148,18 @@ class RemoteMountIT {
         """
         refused 'attached by' server pool set --read-only
         refused 'attached by .*--force' server volume detach v
-        server volume detach v --force
+        refused 'select one with --client' server volume detach v --force
+
+        # No new connection is possible, but that of the proxy works.
+        echo unflushed >one/g; mv web away
+        client volume umount ./one
+        server volume detach v --force --client web
+
+        server volume mount v one
+        grep -x unflushed one/g
+        server volume umount ./one
+        server volume revoke v --client reader
+        client volume umount ./two
         server volume delete v -y
         """);
   }

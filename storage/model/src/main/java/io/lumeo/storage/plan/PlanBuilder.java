@@ -446,7 +446,9 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     if (tags.equals(volume.tags())) {
       return note("the tags of '%s' are unchanged", name);
     }
-    if (VolumeGrant.in(changed).size() == changed.size()) {
+    int grants = VolumeGrant.in(changed).size();
+    if (grants > 0
+        && grants + RemoteAttachmentTags.valuesIn(change.remove()).size() == changed.size()) {
       var grant = VolumeGrant.in(changed).getFirst();
       var access =
           (grant.readOnly() ? "read-only access" : "access")
