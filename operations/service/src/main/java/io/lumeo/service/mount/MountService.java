@@ -258,7 +258,11 @@ public record MountService(
   /// @throws IOException if the configuration or the audit log is inaccessible
   public MountView detachClient(String volume, String client, boolean force)
       throws StorageSystemException, IOException {
-    releaseRemoteAttachments(StorageAddress.parse(volume), client, force);
+    if (!releaseRemoteAttachments(StorageAddress.parse(volume), client, force)) {
+      throw new StorageSystemException.NotFound(
+          "'%s' is not attached by %s; its tags list the attachments"
+              .formatted(volume, HumanFormat.sanitize(client)));
+    }
     return new MountView(volume, null, null, false, null, false);
   }
 

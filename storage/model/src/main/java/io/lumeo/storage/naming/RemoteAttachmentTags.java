@@ -51,7 +51,7 @@ public final class RemoteAttachmentTags {
   /// The tags of one machine's attachment.
   ///
   /// @param client as for [#ofClient]; null for any
-  /// @throws StorageSystemException if several machines match, or `client` has no attachment
+  /// @throws StorageSystemException if several machines match
   public static List<String> select(String name, Collection<String> tags, @Nullable String client)
       throws StorageSystemException {
     var selected = client == null ? of(valuesIn(tags)) : ofClient(client, tags);
@@ -60,10 +60,6 @@ public final class RemoteAttachmentTags {
       throw new StorageSystemException.InvalidArgument(
           "'%s' is attached by %s; select one with --client"
               .formatted(name, String.join(", ", owners)));
-    }
-    if (client != null && owners.isEmpty()) {
-      throw new StorageSystemException.NotFound(
-          "'%s' is not attached by that client; its tags list the attachments".formatted(name));
     }
     return selected;
   }

@@ -20,8 +20,7 @@ class RemoteAttachmentTagsTest {
         .hasMessageContaining("--client");
     assertThatThrownBy(() -> RemoteAttachmentTags.select("v", TAGS, "web"))
         .hasMessageContaining("--client");
-    assertThatThrownBy(() -> RemoteAttachmentTags.select("v", TAGS, "we"))
-        .hasMessageContaining("not attached");
+    assertThat(RemoteAttachmentTags.select("v", TAGS, "we")).isEmpty();
   }
 
   @Test
