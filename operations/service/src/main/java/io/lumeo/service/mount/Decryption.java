@@ -1,6 +1,5 @@
 package io.lumeo.service.mount;
 
-import io.lumeo.filesystem.LuksKeyRegistry;
 import io.lumeo.storage.content.VolumeRange;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;

@@ -6,7 +6,6 @@ import io.lumeo.block.StorageException;
 import io.lumeo.common.UnixSockets;
 import io.lumeo.common.json.Json;
 import io.lumeo.filesystem.SysfsBlockDevice;
-import io.lumeo.nbd.NbdContentId;
 import io.lumeo.nbd.NbdExportPrefix;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.storage.naming.RbdAddress;
