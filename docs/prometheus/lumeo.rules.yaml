@@ -809,6 +809,16 @@ groups:
           summary: "A setting has no effect: {{ $labels.object }} on {{ $labels.host }}"
           description: "Nothing is extended or trimmed by this setting, so space may run out."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
+      - alert: NbdCertificateExpiring
+        expr: "lumeo_problem{code=\"nbd-certificate-expiring\"} >= 1"
+        for: "120s"
+        labels:
+          severity: warning
+          threshold: "1"
+        annotations:
+          summary: "An NBD certificate expires soon or has expired: {{ $labels.object }} on {{ $labels.host }}"
+          description: "Clients on other machines cannot use their volumes after it expires."
+          next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: NoQuorum
         expr: "lumeo_problem{code=\"no-quorum\"} >= 1"
         for: "120s"

@@ -50,7 +50,9 @@ class PrometheusMetricsPageTest {
 
         IOPS and bandwidth below are of LVM volumes. For volumes that Lumeo serves over NBD, `/metrics` of the server has the counters
         `lumeo_export_reads_total`, `lumeo_export_writes_total`, `lumeo_export_read_bytes_total` and
-        `lumeo_export_written_bytes_total`, by `pool` and `export`, once an export is used. Take their `rate()`.
+        `lumeo_export_written_bytes_total`, by `pool` and `export`, once an export is used. Take their `rate()`. A volume with
+        [I/O limits](../how-to/volumes.md#io-limits) has `lumeo_export_max_iops` and `lumeo_export_max_bytes_per_second`; `lumeo_export_throttled_seconds_total`
+        grows while its clients wait.
 
         | metric | type | labels | meaning |
         | --- | --- | --- | --- |
