@@ -1,5 +1,7 @@
 package io.lumeo.compatibility;
 
+import io.lumeo.testing.rig.PrivateMountNamespace;
+
 import io.lumeo.commands.SshCommandRunner;
 import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
@@ -48,11 +50,12 @@ public final class SshHost implements AutoCloseable {
         exec %3$s -i -f /dev/null -h %1$s/host_key -o StrictModes=no
         """
             .formatted(directory, setUp, ExternalTool.find("sshd")));
-    write(
+    write("isolated", "#!/bin/sh\nexec %s \"$@\"\n".formatted(PrivateMountNamespace.shellPrefix()));
+write(
         "ssh_config",
         """
         User anna
-        ProxyCommand unshare --mount %1$s/sshd
+        ProxyCommand %1$s/isolated %1$s/sshd
         IdentityFile %1$s/key
         UserKnownHostsFile %1$s/known_hosts
         """

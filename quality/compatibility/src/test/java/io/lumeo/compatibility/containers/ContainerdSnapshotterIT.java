@@ -1,5 +1,7 @@
 package io.lumeo.compatibility.containers;
 
+import io.lumeo.testing.rig.PrivateMountNamespace;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -155,8 +157,8 @@ class ContainerdSnapshotterIT {
     var script =
         "mkdir %1$s; %2$s\ncat %1$s/note; ! touch %1$s/x".formatted(scratch.resolve("view"), mount);
     assertThat(
-            ExternalTool.named("unshare")
-                .run("--mount", "sh", "-ec", script)
+            ExternalTool.of(PrivateMountNamespace.keeping(scratch))
+                .run("sh", "-ec", script)
                 .expectSuccess()
                 .stdout())
         .isEqualTo("saved\n");

@@ -1,5 +1,7 @@
 package io.lumeo.compatibility.pool;
 
+import io.lumeo.testing.rig.PrivateMountNamespace;
+
 import static io.lumeo.compatibility.EncryptedVolumeScenario.PLAINTEXT;
 import static io.lumeo.compatibility.EncryptedVolumeScenario.key;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -170,9 +172,9 @@ class EncryptedVolumeIT {
         cat /etc/fstab
         """;
     assertThat(
-            ExternalTool.named("unshare")
+            ExternalTool.of(PrivateMountNamespace.keeping(scratch))
                 .within(Duration.ofMinutes(5))
-                .run("--mount", "sh", "-ec", script, Launcher.path(), scratch)
+                .run("sh", "-ec", script, Launcher.path(), scratch)
                 .expectSuccess()
                 .stdout())
         .contains("key-file=" + scratch.resolve("b.key"));

@@ -1,5 +1,7 @@
 package io.lumeo.compatibility.pool;
 
+import io.lumeo.testing.rig.PrivateMountNamespace;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -148,7 +150,7 @@ class MountedVolumeFaultsIT {
     sh("echo old >mnt/f; lumeo snapshot create v s; echo new >mnt/f; mkdir mnt/d; sync -f mnt");
     server.stop();
     sh(
-        "unshare -m sh -ec 'mount -t tmpfs none /run/lumeo-attachments; lumeo snapshot rollback v@s -y'");
+        PrivateMountNamespace.shellPrefix() + " sh -ec 'mount -t tmpfs none /run/lumeo-attachments; lumeo snapshot rollback v@s -y'");
     server = server.restart();
 
     assertThat(
@@ -234,7 +236,7 @@ class MountedVolumeFaultsIT {
     var script =
         "mkdir data; mount --move mnt data; echo inside >data/f; echo ready; exec sleep infinity";
     try (var container =
-        ExternalTool.named("env").start("-C", scratch, "unshare", "-m", "sh", "-ec", script)) {
+        ExternalTool.of(PrivateMountNamespace.keeping(scratch)).start("env", "-C", scratch, "sh", "-ec", script)) {
       container.await(() -> container.output().contains("ready"));
 
       assertThat(sh("refused 7 lumeo volume umount v")).contains("in the container of process");

@@ -1,5 +1,7 @@
 package io.lumeo.compatibility.pool;
 
+import io.lumeo.testing.rig.PrivateMountNamespace;
+
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.SYNC;
@@ -122,9 +124,9 @@ class OwnPoolInspectionIT {
         lumeo() { "$0" "$@"; }
         setsid --wait env --default-signal=INT "$0" snapshot verify v@s
         """;
-    return ExternalTool.of(List.of("unshare", "--mount", "--propagation", "slave", "sh", "-c"))
+    return ExternalTool.of(PrivateMountNamespace.with())
         .with("LUMEO_DIR", pool.toString())
-        .run(script + afterwards, Launcher.path(), checker, ExternalTool.find("e2fsck"));
+        .run("sh", "-c", script + afterwards, Launcher.path(), checker, ExternalTool.find("e2fsck"));
   }
 
   private boolean isAttached() {

@@ -72,13 +72,13 @@ public final class CephTestCluster implements AutoCloseable {
           System.getenv()
               .getOrDefault("LUMEO_TOOLS", System.getProperty("user.home") + "/.cache/lumeo/tools");
       // Its OSDs look for their plug-ins by a relative path.
-      return List.of(
-          "unshare",
-          "--mount",
+      var command = new ArrayList<>(PrivateMountNamespace.with());
+command.addAll(List.of(
           "sh",
           "-c",
           "mount --bind \"$0\" /usr && cd / && exec \"$@\"",
-          tools + "/ceph/usr");
+          tools + "/ceph/usr"));
+return command;
     }
   }
 
