@@ -6,6 +6,16 @@ import java.util.List;
 /// The durable list of the remote attachments of one open export, and its lease if several servers
 /// share it. Thread-safe.
 public interface NbdAttachmentStore {
+  /// Which clients of another server must give up the lease.
+  enum Takeover {
+    /// Only read-only attachments.
+    FROM_READ_ONLY,
+    /// Those that have not written. Writers get a few seconds to disconnect.
+    FROM_READERS,
+    /// Also writers that have flushed and are idle, like the source of a live migration.
+    FROM_IDLE_WRITERS
+  }
+
   /// The attachments, each in the form of [NbdAttachmentId]. Needs no network or disk access.
   ///
   /// @throws IOException if the volume is gone
@@ -18,9 +28,8 @@ public interface NbdAttachmentStore {
 
   /// Makes this the only server that can write the volume.
   ///
-  /// @param handOver whether another server whose clients are idle must give it up
   /// @throws IOException if another server keeps it
-  default void acquireLease(boolean handOver) throws IOException {}
+  default void acquireLease(Takeover takeover) throws IOException {}
 
   /// Whether the lease has passed to another server.
   ///

@@ -87,6 +87,22 @@ class GatewayNbdExportsTest {
   }
 
   @Test
+  void guestThatBootsAtAnotherGatewayDoesNotDisplaceAnIdleOne() throws Exception {
+    beside(() -> {
+      try (var first = NbdClient.connect(addresses.getFirst(), "reconnect/data");
+          var second = NbdClient.connect(addresses.getLast(), "reconnect/data")) {
+        write(first, 0, BLOCK, 1);
+        first.flush();
+        assertThat(read(second, 0, BLOCK)).isEqualTo(filled(BLOCK, 1));
+
+        assertThatThrownBy(() -> write(second, 0, BLOCK, 2))
+            .hasMessageContaining("being written through another gateway");
+        write(first, 0, BLOCK, 3);
+      }
+    });
+  }
+
+  @Test
   void remoteAttachmentHoldsAtEveryGatewayUntilItIsTakenOver() throws Exception {
     var one = "/1:m:rw:one/reconnect/data";
     var two = "/2:n:rw:two/reconnect/data";
@@ -228,7 +244,7 @@ class GatewayNbdExportsTest {
           var other = NbdClient.connect(addresses.getLast(), "reconnect/data")) {
         var _ = write(source, 0, 3 * EXTENT, 1);
         source.flush();
-        assertThat(read(one, 1, 2 * EXTENT)).isEqualTo(filled(2 * EXTENT, 1));
+        assertThat(read(one, BLOCK + 1, 2 * EXTENT)).isEqualTo(filled(2 * EXTENT, 1));
 
         var _ = write(one, 0, BLOCK, 2);
 

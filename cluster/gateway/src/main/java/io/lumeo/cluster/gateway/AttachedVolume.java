@@ -18,6 +18,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
@@ -273,7 +274,9 @@ public final class AttachedVolume {
 
   /// Releases the lease if the clients behave like the source of a live migration after the
   /// switchover: they have flushed, and write no more.
-  CompletableFuture<Ack> handOver() {
+  ///
+  /// @param isKept whether even idle clients keep it
+  CompletableFuture<Ack> handOver(BooleanSupplier isKept) {
     if (isDetaching()) {
       return lease.released();
     }
@@ -282,11 +285,12 @@ public final class AttachedVolume {
     context
         .loop()
         .schedule(
-            context.timings().heartbeat(), () -> context.forward(handOverIfIdle(before), result));
+            context.timings().heartbeat(),
+            () -> context.forward(handOverIfIdle(before, isKept.getAsBoolean()), result));
     return result;
   }
 
-  private CompletableFuture<Ack> handOverIfIdle(long changesBefore) {
+  private CompletableFuture<Ack> handOverIfIdle(long changesBefore, boolean isKept) {
     if (isDetaching()) {
       return lease.released();
     }
@@ -294,7 +298,7 @@ public final class AttachedVolume {
     if (reason != null) {
       return ClusterException.failure(Code.BUSY, reason);
     }
-    if (changes != changesBefore || unflushed) {
+    if (changes != changesBefore || unflushed || isKept) {
       return ClusterException.failure(
           changes != changesBefore ? Code.REFUSED : Code.BUSY,
           "volume %s is being written through another gateway; stop that client first"

@@ -194,7 +194,8 @@ public final class Gateway implements RpcHandler {
       case GatewayRequest.ReadVolume(var lease, long offset, int lengthBytes) ->
           withLease(lease, volume -> volume.readDurably(offset, lengthBytes))
               .thenApply(DatanodeRequest.DataReply::new);
-      case GatewayRequest.HandOverLease(var lease) -> withLease(lease, AttachedVolume::handOver);
+      case GatewayRequest.HandOverLease(var lease, boolean displaceWriters) ->
+          withLease(lease, volume -> volume.handOver(() -> !displaceWriters && hasWriters(lease)));
       case GatewayRequest.YieldLease(var lease) -> withLease(lease, this::yieldLease);
       case GatewayRequest.Echo(var payload) ->
           CompletableFuture.completedFuture(new DatanodeRequest.DataReply(payload));
@@ -232,6 +233,11 @@ public final class Gateway implements RpcHandler {
                 ? CompletableFuture.completedFuture(found)
                 : context.then(
                     MigratableVolume.requestYield(context, found), _ -> locate(volume, false)));
+  }
+
+  private boolean hasWriters(VolumeLease lease) {
+    var shared = opened.get(lease.volume());
+    return shared != null && shared.hasWriters();
   }
 
   private CompletableFuture<Ack> yieldLease(AttachedVolume volume) {

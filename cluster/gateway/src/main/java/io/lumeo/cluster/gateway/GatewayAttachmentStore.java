@@ -25,8 +25,8 @@ final class GatewayAttachmentStore implements NbdAttachmentStore {
   }
 
   @Override
-  public void acquireLease(boolean handOver) throws IOException {
-    GatewayFutures.await(volume.acquireLease(handOver));
+  public void acquireLease(Takeover takeover) throws IOException {
+    GatewayFutures.await(volume.acquireLease(takeover));
   }
 
   @Override

@@ -11,6 +11,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.GatewayRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
+import io.lumeo.nbd.NbdAttachmentStore.Takeover;
 import io.lumeo.nbd.NbdContentId;
 import io.lumeo.storage.naming.RemoteAttachmentTags;
 import java.lang.foreign.MemorySegment;
@@ -113,7 +114,7 @@ public final class MigratableVolume {
 
   /// Applies a change once this gateway holds the lease.
   public CompletableFuture<Ack> change(Function<AttachedVolume, CompletableFuture<Ack>> change) {
-    return run(new Request<>(true, change, this::requestHandover));
+    return run(new Request<>(true, change, holder -> requestHandover(holder, true)));
   }
 
   /// Applies a flush. A standby needs none: it has written nothing and read only durable data.
@@ -175,16 +176,20 @@ public final class MigratableVolume {
     });
   }
 
-  /// Makes a standby acquire the lease, as its first change would. Without `force`, it acquires
-  /// only a lease that is free or held for readers, and otherwise fails with `BUSY`.
-  CompletableFuture<Ack> acquireLease(boolean force) {
+  /// Makes a standby acquire the lease, as its first change would. With `FROM_READ_ONLY`, it fails
+  /// at once with `BUSY` if the holder has other clients.
+  CompletableFuture<Ack> acquireLease(Takeover takeover) {
     return context.onLoop(() -> {
       if (!isStandby()) {
         return GatewayContext.done();
       }
-      if (force) {
+      if (takeover != Takeover.FROM_READ_ONLY) {
         var result = new CompletableFuture<Ack>();
-        var request = new Request<>(true, _ -> GatewayContext.done(), this::requestHandover);
+        var request =
+            new Request<>(
+                true,
+                _ -> GatewayContext.done(),
+                holder -> requestHandover(holder, takeover == Takeover.FROM_IDLE_WRITERS));
         attempt(request, 0, context.attachDeadline(), result);
         return result;
       }
@@ -208,6 +213,10 @@ public final class MigratableVolume {
 
   void removeWriter(ReplicatedVolume device) {
     writers.remove(device);
+  }
+
+  boolean hasWriters() {
+    return !writers.isEmpty();
   }
 
   /// Whether its clients use `held`, and could continue without the lease.
@@ -407,9 +416,9 @@ public final class MigratableVolume {
   }
 
   /// Fails even if the holder agrees, so that the next attempt acquires the lease.
-  private CompletableFuture<Ack> requestHandover(Remote holder) {
+  private CompletableFuture<Ack> requestHandover(Remote holder, boolean displaceWriters) {
     if (handover.isDone()) {
-      var request = new GatewayRequest.HandOverLease(holder.lease());
+      var request = new GatewayRequest.HandOverLease(holder.lease(), displaceWriters);
       handover = context.network().call(holder.address(), request, context.timings().replica());
     }
     return handover.thenCompose(

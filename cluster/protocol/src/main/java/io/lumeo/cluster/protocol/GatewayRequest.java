@@ -22,7 +22,10 @@ public sealed interface GatewayRequest<R extends Record> extends ClusterRequest<
   /// Releases a lease for a standby gateway, although clients are connected. The holder first
   /// watches them for one heartbeat. Fails with `REFUSED` if they write in that time, and with
   /// `BUSY` if they have not flushed their last write.
-  record HandOverLease(VolumeLease lease) implements GatewayRequest<Ack> {}
+  ///
+  /// @param displaceWriters if false, it also fails with `BUSY` while a client that has written is
+  ///   connected
+  record HandOverLease(VolumeLease lease, boolean displaceWriters) implements GatewayRequest<Ack> {}
 
   /// Releases a lease if no connected client has written, and all can continue on a standby.
   /// Otherwise fails with `BUSY`. Since protocol 1.2.

@@ -2,6 +2,7 @@ package io.lumeo.nbd.writer;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.nbd.NbdAttachmentId;
+import io.lumeo.nbd.NbdAttachmentStore.Takeover;
 import io.lumeo.nbd.NbdExportPrefix;
 import io.lumeo.nbd.writer.NbdWriterIdentity.Guest;
 import io.lumeo.nbd.writer.NbdWriterIdentity.Local;
@@ -30,6 +31,10 @@ final class NbdWriterArbiter {
   /// A guest counts as idle after this fraction of the grace period.
   private static final int IDLE_DIVISOR = 5;
 
+  /// A guest waits this many grace periods for an idle writer, which may be the source of its
+  /// migration and about to exit.
+  private static final int SOURCE_EXIT_PERIODS = 6;
+
   /// Finds the reason why a client must wait, if there is one.
   interface ObstacleFinder {
     Optional<String> find() throws IOException;
@@ -51,24 +56,13 @@ final class NbdWriterArbiter {
   ///
   /// @throws StorageException.Denied if the volume has another writer
   void admit(FencedWriterDevice writer) throws IOException {
-    writer.store.acquireLease(true);
+    boolean continuesGuest = writer.mayContinueGuest();
+    writer.store.acquireLease(
+        continuesGuest || writer.identity instanceof Remote
+            ? Takeover.FROM_IDLE_WRITERS
+            : Takeover.FROM_READERS);
     synchronized (this) {
-      var counts =
-          writers.stream().collect(Collectors.toMap(it -> it, FencedWriterDevice::changeCount));
-      long idleAtNanos = System.nanoTime() + grace.toNanos() / IDLE_DIVISOR;
-      await(
-              () -> {
-                if (System.nanoTime() - idleAtNanos >= 0) {
-                  fenceIdleGuests(writer, counts);
-                }
-                return obstacle(writer, List.of());
-              })
-          .ifPresent(reason ->
-              writer.fence(
-                  reason
-                      + "; stop that writer first, or put '"
-                      + NbdExportPrefix.SHARED
-                      + "' before the export name"));
+      awaitTurn(writer, continuesGuest).ifPresent(obstacle -> refuse(writer, obstacle));
       if (writer.identity instanceof Remote) {
         fenceIfReleased(writer, attachments(writer));
       }
@@ -76,6 +70,48 @@ final class NbdWriterArbiter {
       writers.add(writer);
       awaitFenced();
     }
+  }
+
+  /// Returns the obstacle that remains after waiting.
+  private Optional<String> awaitTurn(FencedWriterDevice writer, boolean continuesGuest)
+      throws IOException {
+    var counts =
+        writers.stream()
+            .filter(it -> !it.isFenced())
+            .collect(Collectors.toMap(it -> it, FencedWriterDevice::changeCount));
+    long idleAtNanos = System.nanoTime() + grace.toNanos() / IDLE_DIVISOR;
+    boolean followsGuest =
+        writer.identity instanceof Guest
+            && counts.keySet().stream()
+                .anyMatch(it -> it.identity instanceof Guest && it.isFlushed());
+    return await(
+        grace.multipliedBy(followsGuest ? SOURCE_EXIT_PERIODS : 1),
+        () -> {
+          if (continuesGuest && System.nanoTime() - idleAtNanos >= 0) {
+            fenceIdleGuests(writer, counts);
+          }
+          var obstacle = obstacle(writer, List.of());
+          if (writer.identity instanceof Guest && !continuesGuest) {
+            // What it has read is out of date, even if the other writer has left since.
+            counts.forEach((other, count) -> {
+              if (other.changeCount() != count) {
+                refuse(writer, beingWrittenBy(other));
+              }
+            });
+            writer.requireNotFenced();
+          }
+          return obstacle;
+        });
+  }
+
+  private static void refuse(FencedWriterDevice writer, String obstacle) {
+    writer.fence(
+        "%s; stop that writer first, or put '%s' before the export name"
+            .formatted(obstacle, NbdExportPrefix.SHARED));
+  }
+
+  private static String beingWrittenBy(FencedWriterDevice writer) {
+    return "'%s' is being written by %s".formatted(writer.volume, writer.connection.peer());
   }
 
   /// Like [#admit]. An attachment's new connection also fences its earlier ones, on which the
@@ -120,7 +156,7 @@ final class NbdWriterArbiter {
     }
 
     if (wanted.writable()) {
-      var refusal = await(() -> obstacleWithLease(client, wanted, takeOver));
+      var refusal = await(grace, () -> obstacleWithLease(client, wanted, takeOver));
       if (refusal.isPresent()) {
         throw new StorageException.Busy(
             refusal.get()
@@ -203,7 +239,7 @@ final class NbdWriterArbiter {
   private Optional<String> obstacleWithLease(
       FencedWriterDevice client, NbdAttachmentId wanted, boolean handOver) throws IOException {
     try {
-      client.store.acquireLease(handOver);
+      client.store.acquireLease(handOver ? Takeover.FROM_IDLE_WRITERS : Takeover.FROM_READ_ONLY);
     } catch (StorageException.Busy e) {
       return obstacle(client, List.of()).or(() -> Optional.of(String.valueOf(e.getMessage())));
     }
@@ -229,8 +265,7 @@ final class NbdWriterArbiter {
           && !other.isFenced()
           && !fenceIfReleased(other, recorded)) {
         if (!other.store.hasLostLease()) {
-          return Optional.of(
-              "'%s' is being written by %s".formatted(client.volume, other.connection.peer()));
+          return Optional.of(beingWrittenBy(other));
         }
         displace(other, client);
       }
@@ -263,9 +298,9 @@ final class NbdWriterArbiter {
     writer.fence(reason);
   }
 
-  /// Returns the obstacle that remains after the grace period.
-  private Optional<String> await(ObstacleFinder finder) throws IOException {
-    long deadlineNanos = System.nanoTime() + grace.toNanos();
+  /// Returns the obstacle that remains after the timeout.
+  private Optional<String> await(Duration timeout, ObstacleFinder finder) throws IOException {
+    long deadlineNanos = System.nanoTime() + timeout.toNanos();
     while (true) {
       boolean isLast = System.nanoTime() - deadlineNanos >= 0;
       var found = finder.find();

@@ -2,6 +2,7 @@ package io.lumeo.nbd.writer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.MemoryDevice;
@@ -27,6 +28,8 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class NbdWriterSessionTest {
   private static final String ONE = "/1:m:rw:one/v";
@@ -105,9 +108,51 @@ class NbdWriterSessionTest {
     assertRefused(open("", "reconnect/v"), "being written");
 
     source.flush();
-    open("", "reconnect/v").write(0, DATA);
+    var destination = open("", "reconnect/v");
+    destination.read(0, DATA); // QEMU guesses the geometry
+    destination.write(0, DATA);
     assertRefused(source, "taken over");
     assertThat(sessions).extracting(NbdWriterSession::isFenced).containsExactly(true, true, false);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "a"})
+  void secondGuestDoesNotDisplaceAnIdleOne(String host) throws IOException {
+    var first = boot(host);
+    first.write(0, DATA);
+    first.flush();
+
+    assertRefused(boot(host), "being written");
+    first.write(0, DATA);
+  }
+
+  /// The destination of a migration looks like a second guest if it has read a LUKS header.
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void waitingGuestSucceedsOnlyOneThatLeavesWithoutWriting(boolean writes) throws Exception {
+    registry = new NbdWriterRegistry(TestTimeouts.HANG, (_, _) -> localWriter);
+    var first = boot("");
+    first.write(0, DATA);
+    first.flush();
+    var second = boot("");
+    var failure = new FutureTask<>(() -> catchThrowable(() -> second.write(0, DATA)));
+    var thread = Thread.ofPlatform().start(failure);
+    Awaitility.await()
+        .atMost(TestTimeouts.HANG)
+        .until(() -> thread.getState() == Thread.State.TIMED_WAITING);
+
+    if (writes) {
+      first.write(0, DATA);
+    }
+    sessions.getFirst().close();
+
+    assertThat(failure.get() != null).as("refused").isEqualTo(writes);
+  }
+
+  private BlockDevice boot(String host) throws IOException {
+    var device = open(host, "reconnect/v");
+    device.read(0, MemorySegment.ofArray(new byte[4096]));
+    return device;
   }
 
   @Test

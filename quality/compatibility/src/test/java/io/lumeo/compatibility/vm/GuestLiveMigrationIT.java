@@ -87,6 +87,15 @@ class GuestLiveMigrationIT {
       guest.shell(
           "echo second | dd of=/dev/vdb bs=6 seek=1 conv=fsync; echo 3 >/proc/sys/vm/drop_caches");
       assertThat(guest.shell("head -c 12 /dev/vdb")).isEqualTo("first\nsecond");
+
+      // A guest that was started by mistake, behind the same gateway or the other, is refused.
+      for (int gateway = 1; gateway <= 2; gateway++) {
+        try (var second = two.boot("second" + gateway, DISK.formatted("idle", socket(gateway)))) {
+          assertThat(second.shell("echo lost | dd of=/dev/vda conv=fsync || echo refused"))
+              .contains("refused");
+        }
+        guest.shell("echo third | dd of=/dev/vdb conv=fsync");
+      }
     }
   }
 
