@@ -15,7 +15,9 @@ public final class NbdExportPrefix {
   /// read as zeroes. It precedes [#GENERATION] and [#RECONNECT].
   public static final String TRIM_ZEROES = "trim-zeroes/";
 
-  /// Gives an export without data, whose description is the [NbdContentId] of the named one.
+  /// Gives an export without data, whose description is the [NbdContentId] of the named one. One
+  /// that is not granted counts as unknown, so that a client can tell a revocation from a temporary
+  /// refusal.
   public static final String IDENTIFY = "identify/";
 
   /// As `generation/N/NAME`, fails all I/O unless the content still has this

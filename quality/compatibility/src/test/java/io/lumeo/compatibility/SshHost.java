@@ -1,9 +1,8 @@
 package io.lumeo.compatibility;
 
-import io.lumeo.testing.rig.PrivateMountNamespace;
-
 import io.lumeo.commands.SshCommandRunner;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.rig.PrivateMountNamespace;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,7 +50,7 @@ public final class SshHost implements AutoCloseable {
         """
             .formatted(directory, setUp, ExternalTool.find("sshd")));
     write("isolated", "#!/bin/sh\nexec %s \"$@\"\n".formatted(PrivateMountNamespace.shellPrefix()));
-write(
+    write(
         "ssh_config",
         """
         User anna

@@ -1,5 +1,6 @@
 package io.lumeo.nbd.server;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.NbdExportPrefix;
@@ -35,6 +36,7 @@ final class NbdClientExports implements NbdExportProvider {
   private volatile long reconnectingSizeBytes = Long.MAX_VALUE;
 
   private boolean trimZeroes;
+  private boolean identifies;
 
   /// @param otherUser null for a client that may use all exports
   NbdClientExports(NbdServer server, @Nullable UnixDomainPrincipal otherUser) {
@@ -98,7 +100,8 @@ final class NbdClientExports implements NbdExportProvider {
   }
 
   private NbdExport openPrefixed(String name) throws IOException {
-    if (name.startsWith(NbdExportPrefix.IDENTIFY)) {
+    identifies = name.startsWith(NbdExportPrefix.IDENTIFY);
+    if (identifies) {
       return InaccessibleExport.replacing(
           openCurrent(name.substring(NbdExportPrefix.IDENTIFY.length())));
     }
@@ -148,7 +151,11 @@ final class NbdClientExports implements NbdExportProvider {
       return reconnects ? all.openReconnecting(name) : all.open(name);
     }
 
-    var found = client.require(all.grants(), name);
+    var found =
+        client.require(
+            all.grants(),
+            name,
+            identifies ? StorageException.NotFound::new : StorageException.Denied::new);
     var export = all.openGranted(found, reconnects);
     grant = found;
     writer.onGranted(found.grantee());

@@ -11,6 +11,7 @@ import java.time.ZoneOffset;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import jdk.net.UnixDomainPrincipal;
 
@@ -44,13 +45,17 @@ record RestrictedClient(String description, Set<String> principals) {
   }
 
   /// Finds the grant for an export name or UUID. The error does not reveal which exports exist.
-  NbdGrant require(List<NbdGrant> grants, String name) throws StorageException {
+  ///
+  /// @param notGranted creates the error if there is not even an expired grant
+  NbdGrant require(
+      List<NbdGrant> grants, String name, Function<String, StorageException> notGranted)
+      throws StorageException {
     var named =
         own(grants)
             .filter(grant -> grant.export().equals(name) || grant.uuid().equals(name))
             .toList();
     if (named.isEmpty()) {
-      throw new StorageException.Denied(
+      throw notGranted.apply(
           "%s has no access to '%s'; grant that volume on the server".formatted(description, name));
     }
     return valid(named)

@@ -87,11 +87,13 @@ class NbdClientExportsTest {
               "reconnect/disk",
               "refresh/disk",
               "trim-zeroes/disk",
-              "identify/disk",
               "generation/0/disk",
               "missing",
               "")) {
         assertThatThrownBy(() -> exports.open(name)).isInstanceOf(StorageException.Denied.class);
+        assertThatThrownBy(() -> exports.open("identify/" + name))
+            .isInstanceOf(StorageException.NotFound.class)
+            .hasMessageContaining("has no access");
       }
       assertThat(server.exports.openedCount()).isZero();
     }

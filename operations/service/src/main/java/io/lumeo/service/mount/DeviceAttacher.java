@@ -12,6 +12,7 @@ import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.filesystem.ExternalToolRunner;
 import io.lumeo.filesystem.FileSystemCommands;
 import io.lumeo.filesystem.FileSystemTools;
+import io.lumeo.filesystem.FrozenFileSystem;
 import io.lumeo.filesystem.MountTable;
 import io.lumeo.filesystem.SysfsBlockDevice;
 import java.io.Closeable;
@@ -400,14 +401,27 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
   /// Fails all pending and future I/O of an attachment, so that it can be unmounted without its
   /// server. Cached writes are lost.
   void abort(String id) throws IOException {
-    var directory = directory(id);
+    try (var _ = lock(directory(id))) {
+      abort(directory(id));
+    }
+  }
+
+  private void abort(Path directory) throws IOException {
+    var device = deviceOf(directory).filter(DeviceAttacher::isNbd);
+    if (device.isPresent()) {
+      kernelClient().disconnect(device.get());
+      watch(directory, device.get()); // it disappears when it is closed
+    }
+    proxy(directory).kill();
+  }
+
+  /// Like [#abort(String)], but does not touch a later attachment of the same volume.
+  void abortIfCurrent(Attachment attachment) throws IOException {
+    var directory = directory(attachment.id());
     try (var _ = lock(directory)) {
-      var device = deviceOf(directory).filter(DeviceAttacher::isNbd);
-      if (device.isPresent()) {
-        kernelClient().disconnect(device.get());
-        watch(directory, device.get()); // it disappears when it is closed
+      if (read(recordFile(directory)).filter(attachment::equals).isPresent()) {
+        abort(directory);
       }
-      proxy(directory).kill();
     }
   }
 

@@ -19,8 +19,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /// The process that accompanies the attachment of a [RemoteVolume], on a machine that may run no
-/// other part of Lumeo. It restarts the proxy, follows the volume's growth, and tells the server
-/// when the device is gone.
+/// other part of Lumeo. It restarts the proxy, follows the volume's growth, fails the I/O after a
+/// revocation, and tells the server when the device is gone.
 public final class RemoteAttachmentMonitor {
   private static final Logger LOG = System.getLogger(RemoteAttachmentMonitor.class.getName());
   private static final DeviceAttacher DEVICES = DeviceAttacher.SYSTEM;
@@ -37,6 +37,7 @@ public final class RemoteAttachmentMonitor {
   private final RemoteVolume volume;
   private final Map<String, String> lastFailures = new HashMap<>();
   private long sizeBytes;
+  private boolean aborted;
 
   private RemoteAttachmentMonitor(Attachment attachment) {
     this.attachment = attachment;
@@ -103,9 +104,12 @@ public final class RemoteAttachmentMonitor {
   }
 
   private void checkAll() {
+    if (aborted) {
+      return;
+    }
     check("restart the proxy", () -> DEVICES.recover(attachment));
     check("shorten the keepalive time", this::shortenKeepalive);
-    check("follow the volume's size", this::grow);
+    check("follow the volume's state", this::followServer);
   }
 
   private void check(String action, Check check) {
@@ -128,8 +132,21 @@ public final class RemoteAttachmentMonitor {
     }
   }
 
-  private void grow() throws IOException {
-    long currentBytes = volume.resolve().sizeBytes();
+  private void followServer() throws IOException {
+    long currentBytes;
+    try {
+      currentBytes = volume.resolve().sizeBytes();
+    } catch (StorageException.NotFound e) {
+      // The proxy would wait ten minutes to reconnect. It may have older credentials that still
+      // work.
+      if (DEVICES.problem(attachment).isPresent()) {
+        LOG.log(
+            Level.ERROR, "failing all I/O of {0}: its grant was revoked", attachment.displayName());
+        aborted = true;
+        DEVICES.abortIfCurrent(attachment);
+      }
+      throw e;
+    }
     if (currentBytes > sizeBytes) {
       try (var _ = DEVICES.lockSequence(attachment.id())) {
         DEVICES.grow(attachment.id(), currentBytes);

@@ -1,13 +1,12 @@
 package io.lumeo.compatibility.containers;
 
-import io.lumeo.testing.rig.PrivateMountNamespace;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.compatibility.LumeoUpProcess;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.rig.PrivateMountNamespace;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

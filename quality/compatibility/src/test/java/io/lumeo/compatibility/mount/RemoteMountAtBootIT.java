@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Boots a Debian machine that has a remote volume in its fstab. The server runs in the same guest,
-/// at an address that exists only while the network is online.
+/// Boots a Debian machine that has a plain and an encrypted remote volume in its fstab. The server
+/// runs in the same guest, at an address that exists only while the network is online.
 @Nightly
 @Tag("service")
 @Tag("bin")
@@ -69,7 +69,11 @@ class RemoteMountAtBootIT {
         """
         lumeo volume grant /srv/far:vol0 --client web --credentials /etc/web
         lumeo volume mount nbds://192.0.2.1/vol0 /srv/v --credentials /etc/web --fs ext4 --persistent --options wait=10m
-        echo synced >/srv/v/one; sync
+        (umask 077; printf 'a long passphrase' >/etc/key)
+        lumeo volume create /srv/far:secret 64M --encrypt --key-file /etc/key
+        lumeo volume grant /srv/far:secret --client web
+        lumeo volume mount nbds://192.0.2.1/secret /srv/e --credentials /etc/web --key-file /etc/key --fs ext4 --persistent --options wait=10m
+        echo synced | tee /srv/v/one /srv/e/one; sync
         """);
 
     guest.cutPower();
@@ -77,15 +81,22 @@ class RemoteMountAtBootIT {
     shell("await 'systemctl is-active srv-v.mount'; grep -x synced /srv/v/one");
     shell(
         """
+        await 'systemctl is-active srv-e.mount'; grep -x synced /srv/e/one
         findmnt -no SOURCE /srv/v | grep /dev/nbd
         lumeo volume resize /srv/far:vol0 256M
         await '[ $(df -m --output=size /srv/v | tail -1) -gt 200 ]'
         """);
 
-    guest.powerOffWith("echo unsynced >/srv/v/two; systemctl poweroff");
+    guest.powerOffWith("echo unsynced | tee /srv/v/two /srv/e/two; systemctl poweroff");
     guest = UserModeLinuxGuest.bootSystemd(List.of(disk));
     assertThat(shell("cat /srv/volumes")).contains("vol0").doesNotContain("attached by");
     shell("await 'systemctl is-active srv-v.mount'; grep -x unsynced /srv/v/two");
+    shell(
+        """
+        await 'systemctl is-active srv-e.mount'; grep -x unsynced /srv/e/two
+        lumeo volume revoke /srv/far:vol0 --client web
+        dd if=/srv/v/two iflag=direct bs=4k 2>&1 | grep 'Input/output error'
+        """);
   }
 
   private String shell(String script) {

@@ -159,6 +159,7 @@ class RemoteMountIT {
         grep -x unflushed one/g
         server volume umount ./one
         server volume revoke v --client reader
+        refused error dd if="$(findmnt -no SOURCE two)" of=/dev/null bs=4k count=1 iflag=direct
         client volume umount ./two
         server volume delete v -y
         """);

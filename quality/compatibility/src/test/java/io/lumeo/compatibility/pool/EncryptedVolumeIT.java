@@ -1,7 +1,5 @@
 package io.lumeo.compatibility.pool;
 
-import io.lumeo.testing.rig.PrivateMountNamespace;
-
 import static io.lumeo.compatibility.EncryptedVolumeScenario.PLAINTEXT;
 import static io.lumeo.compatibility.EncryptedVolumeScenario.key;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -11,6 +9,7 @@ import io.lumeo.compatibility.LumeoUpProcess;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.rig.Launcher;
+import io.lumeo.testing.rig.PrivateMountNamespace;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -95,6 +94,27 @@ class EncryptedVolumeIT {
     ok("snapshot rollback secret --to old --yes");
     scenario.expectNote("secret", moved);
     assertThat(ok("volume show secret")).contains("encrypted");
+  }
+
+  @Test
+  @Nightly
+  void recoveredMachineOpensItsVolumeWithTheKey() throws IOException {
+    var key = key(scratch, 'a');
+    var password = " --password-file " + key(scratch, 'c');
+    ok("volume create v 32M --encrypt --key-file " + key);
+    ok("volume mount v %s/mnt --fs ext4");
+    Files.writeString(scratch.resolve("mnt/note"), PLAINTEXT);
+    ok("volume umount v");
+    ok("backup repository add offsite %s/repo" + password);
+    ok("backup create v offsite");
+
+    ok("backup restore %s/repo --all %s/recovered --yes" + password);
+
+    EncryptedVolumeScenario.expectNoSecretIn(scratch.resolve("recovered"));
+    try (var recovered = LumeoUpProcess.in(scratch.resolve("recovered"))) {
+      assertThat(recovered.run("volume", "show", "v").stdout()).contains("encrypted");
+      new EncryptedVolumeScenario(recovered::run, "", scratch).expectNote("v", key);
+    }
   }
 
   @Test

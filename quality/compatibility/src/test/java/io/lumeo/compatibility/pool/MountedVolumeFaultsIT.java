@@ -1,7 +1,5 @@
 package io.lumeo.compatibility.pool;
 
-import io.lumeo.testing.rig.PrivateMountNamespace;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -12,6 +10,7 @@ import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.rig.Launcher;
+import io.lumeo.testing.rig.PrivateMountNamespace;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.net.UnixDomainSocketAddress;
@@ -150,7 +149,8 @@ class MountedVolumeFaultsIT {
     sh("echo old >mnt/f; lumeo snapshot create v s; echo new >mnt/f; mkdir mnt/d; sync -f mnt");
     server.stop();
     sh(
-        PrivateMountNamespace.shellPrefix() + " sh -ec 'mount -t tmpfs none /run/lumeo-attachments; lumeo snapshot rollback v@s -y'");
+        PrivateMountNamespace.shellPrefix()
+            + " sh -ec 'mount -t tmpfs none /run/lumeo-attachments; lumeo snapshot rollback v@s -y'");
     server = server.restart();
 
     assertThat(
@@ -236,7 +236,8 @@ class MountedVolumeFaultsIT {
     var script =
         "mkdir data; mount --move mnt data; echo inside >data/f; echo ready; exec sleep infinity";
     try (var container =
-        ExternalTool.of(PrivateMountNamespace.keeping(scratch)).start("env", "-C", scratch, "sh", "-ec", script)) {
+        ExternalTool.of(PrivateMountNamespace.keeping(scratch))
+            .start("env", "-C", scratch, "sh", "-ec", script)) {
       container.await(() -> container.output().contains("ready"));
 
       assertThat(sh("refused 7 lumeo volume umount v")).contains("in the container of process");

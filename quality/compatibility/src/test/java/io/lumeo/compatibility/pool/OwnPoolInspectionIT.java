@@ -1,7 +1,5 @@
 package io.lumeo.compatibility.pool;
 
-import io.lumeo.testing.rig.PrivateMountNamespace;
-
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.SYNC;
@@ -12,11 +10,11 @@ import io.lumeo.compatibility.LumeoUpProcess;
 import io.lumeo.server.InProcessCli;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.rig.Launcher;
+import io.lumeo.testing.rig.PrivateMountNamespace;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -126,7 +124,8 @@ class OwnPoolInspectionIT {
         """;
     return ExternalTool.of(PrivateMountNamespace.with())
         .with("LUMEO_DIR", pool.toString())
-        .run("sh", "-c", script + afterwards, Launcher.path(), checker, ExternalTool.find("e2fsck"));
+        .run(
+            "sh", "-c", script + afterwards, Launcher.path(), checker, ExternalTool.find("e2fsck"));
   }
 
   private boolean isAttached() {

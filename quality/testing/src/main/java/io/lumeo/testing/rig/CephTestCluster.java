@@ -73,12 +73,10 @@ public final class CephTestCluster implements AutoCloseable {
               .getOrDefault("LUMEO_TOOLS", System.getProperty("user.home") + "/.cache/lumeo/tools");
       // Its OSDs look for their plug-ins by a relative path.
       var command = new ArrayList<>(PrivateMountNamespace.with());
-command.addAll(List.of(
-          "sh",
-          "-c",
-          "mount --bind \"$0\" /usr && cd / && exec \"$@\"",
-          tools + "/ceph/usr"));
-return command;
+      command.addAll(
+          List.of(
+              "sh", "-c", "mount --bind \"$0\" /usr && cd / && exec \"$@\"", tools + "/ceph/usr"));
+      return command;
     }
   }
 

@@ -1,7 +1,6 @@
 package io.lumeo.testing.rig;
 
 import java.nio.file.Path;
-
 import java.util.ArrayList;
 import java.util.List;
 
@@ -21,19 +20,19 @@ public final class PrivateMountNamespace {
   ///
   /// @param more `unshare` options for additional namespaces
   public static List<String> with(String... more) {
-return keeping(Path.of("/nonexistent"), more);
-}
+    return keeping(Path.of("/nonexistent"), more);
+  }
 
-/// Like [#with], but keeps the mounts in the test's own directory.
-public static List<String> keeping(Path own, String... more) {
+  /// Like [#with], but keeps the mounts in the test's own directory.
+  public static List<String> keeping(Path own, String... more) {
     var arguments = new ArrayList<>(List.of("unshare", "--mount"));
     arguments.addAll(List.of(more));
     arguments.addAll(List.of("sh", "-c", LEAVE_TO_OTHERS, own.toString()));
     return List.copyOf(arguments);
   }
 
-/// The prefix of [#with], quoted for a shell.
-public static String shellPrefix() {
-return String.join(" ", with().stream().map(UserModeLinuxGuest::quoted).toList());
-}
+  /// The prefix of [#with], quoted for a shell.
+  public static String shellPrefix() {
+    return String.join(" ", with().stream().map(UserModeLinuxGuest::quoted).toList());
+  }
 }
