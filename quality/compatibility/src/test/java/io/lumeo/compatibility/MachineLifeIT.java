@@ -13,10 +13,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /// Follows a Debian machine with its own kernel and systemd from the installation of the package to
 /// its removal, and then recovers it from its backups. The checksums of its files and the
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 ///
 /// The packaged server has the pool `tank` and its state on the second disk. The third disk has a
 /// pool of `lumeo up`, which becomes a service.
-@Order(2)
+@Isolated("the guest has one processor, and its schedules and timeouts run in real time")
 @Tag("packaging")
 @Tag("bin")
 @Tag("service")
@@ -52,7 +52,7 @@ class MachineLifeIT {
   /// `await` gives up before the rig does, so that a failure can show the journal.
   private static final String FUNCTIONS =
       """
-      await() { timeout 240 sh -c "until $1; do sleep ${2:-1}; done"; }
+      await() { timeout 480 sh -c "until $1; do sleep ${2:-1}; done"; }
       fails() { if "$@" 2>&1; then exit 1; fi; }
       sql() { runuser -u postgres -- psql -qAt -c "$1"; }
       """;
@@ -363,7 +363,7 @@ class MachineLifeIT {
   }
 
   private String shell(String script) {
-    var result = guest.shell(prelude() + script);
+    var result = guest.shell(prelude() + script, TestTimeouts.HANG.multipliedBy(3));
     if (result.exit() != 0) {
       var journal = guest.shell("journalctl --boot --lines=80 --no-hostname").stdout();
       throw new AssertionError(

@@ -103,7 +103,8 @@ class RemoteMountAtBootIT {
     var result =
         guest.shell(
             "scratch='/host%s'\nawait() { timeout 240 sh -c \"until $1; do sleep 2; done\"; }\n%s"
-                .formatted(scratch, script));
+                .formatted(scratch, script),
+            TestTimeouts.LONG_JOB);
     assertThat(result.exit())
         .withFailMessage(() -> result + guest.shell("journalctl --boot --lines=40").stdout())
         .isZero();

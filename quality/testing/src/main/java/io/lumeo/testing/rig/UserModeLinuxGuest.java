@@ -461,22 +461,27 @@ public final class UserModeLinuxGuest implements AutoCloseable {
 
   /// Runs a program of the host in the guest, given as its arguments.
   public ExternalTool.Result run(Object... command) {
-    return execute(Stream.of(command).map(Object::toString).toList());
+    return execute(Stream.of(command).map(Object::toString).toList(), TestTimeouts.HANG);
   }
 
   /// Runs a shell script in the guest; it stops at the first command that fails.
   public ExternalTool.Result shell(String script) {
-    return execute(List.of("sh", "-ec", script));
+    return shell(script, TestTimeouts.HANG);
   }
 
-  private ExternalTool.Result execute(List<String> command) {
+  /// Like [#shell(String)], for a script that normally takes minutes.
+  public ExternalTool.Result shell(String script, Duration timeout) {
+    return execute(List.of("sh", "-ec", script), timeout);
+  }
+
+  private ExternalTool.Result execute(List<String> command, Duration timeout) {
     try {
       var request = begin("", PATH, command, null);
-      request.await(TestTimeouts.HANG);
+      request.await(timeout);
       return new ExternalTool.Result(
           command, request.status(), request.text("stdout"), request.text("stderr"));
     } catch (TimeoutException overdue) {
-      throw broken(command + " did not end in " + TestTimeouts.HANG);
+      throw broken(command + " did not end in " + timeout);
     } catch (GuestExitedError gone) {
       throw broken(command + " did not end, and the guest is gone");
     } catch (InterruptedException interrupted) {
