@@ -230,6 +230,7 @@ class MachineLifeIT {
   private void powerOffWithUnsyncedFiles() {
     shell(MOUNT_BY_HAND);
     startTransactions();
+    shell("systemctl daemon-reload"); // as every package upgrade does; it rereads transient units
     // This service declares no dependency, keeps a mount busy, and is slow to stop.
     shell(
         """
@@ -253,7 +254,8 @@ class MachineLifeIT {
         .isEqualTo("saved\nsaved\nsaved");
     assertThat(shell("cat /srv/other/late /srv/by-hand/late")).isEqualTo("late\nlate");
     assertThat(shell("journalctl --output=cat"))
-        .doesNotContain("ordering cycle", "Missing '='", "logback", "disconnecting '");
+        .doesNotContain(
+            "ordering cycle", "Missing '='", "Ignoring unknown", "logback", "disconnecting '");
     verify();
   }
 

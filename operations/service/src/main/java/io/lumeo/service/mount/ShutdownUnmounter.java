@@ -9,6 +9,7 @@ import io.lumeo.filesystem.SysfsBlockDevice;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -30,10 +31,11 @@ public final class ShutdownUnmounter {
   private static final Path RELEASED = DEVICES.root().resolve("released");
 
   /// The first of several units does the work, and the others need not start Java.
-  private static final String STOP_COMMAND =
-      ("/usr/bin/env flock --close %1$s/shutdown.lock sh -c"
-              + " 'test -e %2$s || exec \"$LAUNCHER\" service shutdown'")
-          .formatted(DEVICES.root(), RELEASED);
+  ///
+  /// It must be in a file: systemd 252 corrupts a `$` in the command of a transient unit at the
+  /// next reload.
+  private static final String STOP_SCRIPT =
+      "test -e %s || exec \"$LAUNCHER\" service shutdown\n".formatted(RELEASED);
 
   /// A line of `systemctl list-jobs`. The jobs that wait for this unit are not running.
   private static final Pattern OTHER_STOP_JOB =
@@ -66,6 +68,10 @@ public final class ShutdownUnmounter {
     if (Files.exists(Path.of("/run/systemd/transient", unit + ".service"))) {
       return;
     }
+    var script = DEVICES.root().resolve("shutdown.sh");
+    var draft =
+        Files.writeString(Files.createTempFile(DEVICES.root(), "shutdown", null), STOP_SCRIPT);
+    Files.move(draft, script, StandardCopyOption.ATOMIC_MOVE);
     var created =
         TOOLS.run(
             SYSTEMD,
@@ -83,7 +89,8 @@ public final class ShutdownUnmounter {
                 "--property=IgnoreOnIsolate=yes",
                 "--property=UMask=0077", // no other user can hold the lock
                 "--property=TimeoutStopSec=" + STOP_TIMEOUT.toSeconds(),
-                "--property=ExecStop=" + STOP_COMMAND,
+                "--property=ExecStop=/usr/bin/env flock --close %s/shutdown.lock sh %s"
+                    .formatted(DEVICES.root(), script),
                 "true"));
     // The unit may exist already. Its start must not wait for the servers of other volumes.
     var started =

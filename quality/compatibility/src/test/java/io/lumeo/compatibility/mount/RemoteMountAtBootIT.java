@@ -69,7 +69,7 @@ class RemoteMountAtBootIT {
         """
         lumeo volume grant /srv/far:vol0 --client web --credentials /etc/web
         lumeo volume mount nbds://192.0.2.1/vol0 /srv/v --credentials /etc/web --fs ext4 --persistent --options wait=10m
-        (umask 077; printf 'a long passphrase' >/etc/key)
+        (umask 077; head -c 32 /dev/urandom | base64 >/etc/key)
         lumeo volume create /srv/far:secret 64M --encrypt --key-file /etc/key
         lumeo volume grant /srv/far:secret --client web
         lumeo volume mount nbds://192.0.2.1/secret /srv/e --credentials /etc/web --key-file /etc/key --fs ext4 --persistent --options wait=10m
@@ -87,6 +87,12 @@ class RemoteMountAtBootIT {
         await '[ $(df -m --output=size /srv/v | tail -1) -gt 200 ]'
         """);
 
+    // A reload rereads the transient unit that unmounts.
+    var settings =
+        "systemctl show -p After -p ExecStop -p Environment 'lumeo-unmount-*' | tr ' =' '\\n' | sort";
+    assertThat(shell(settings))
+        .contains("flock")
+        .isEqualTo(shell("systemctl daemon-reload; " + settings));
     guest.powerOffWith("echo unsynced | tee /srv/v/two /srv/e/two; systemctl poweroff");
     guest = UserModeLinuxGuest.bootSystemd(List.of(disk));
     assertThat(shell("cat /srv/volumes")).contains("vol0").doesNotContain("attached by");
