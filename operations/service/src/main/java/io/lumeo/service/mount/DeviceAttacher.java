@@ -12,7 +12,6 @@ import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.filesystem.ExternalToolRunner;
 import io.lumeo.filesystem.FileSystemCommands;
 import io.lumeo.filesystem.FileSystemTools;
-import io.lumeo.filesystem.FrozenFileSystem;
 import io.lumeo.filesystem.MountTable;
 import io.lumeo.filesystem.SysfsBlockDevice;
 import java.io.Closeable;
