@@ -103,6 +103,24 @@ class GatewayNbdExportsTest {
   }
 
   @Test
+  void mastersThatWereRolledBackDoNotMakeAGrantLookRevoked() throws Exception {
+    int entries = cluster.log.size();
+    beside(() -> {
+      try (var volume = cluster.gateway("gateway-1").attach("data")) {
+        write(volume, 0, BLOCK, 1);
+        volume.flush();
+      }
+    });
+    cluster.run(Duration.ofSeconds(2));
+    cluster.rollBackMasters(entries);
+    cluster.run(Duration.ofSeconds(30));
+
+    beside(() ->
+        assertThatThrownBy(new GatewayNbdExports(cluster.gateway("gateway-2"))::grants)
+            .hasMessageContaining("safe mode"));
+  }
+
+  @Test
   void remoteAttachmentHoldsAtEveryGatewayUntilItIsTakenOver() throws Exception {
     var one = "/1:m:rw:one/reconnect/data";
     var two = "/2:n:rw:two/reconnect/data";

@@ -488,6 +488,12 @@ public final class Gateway implements RpcHandler {
     return context.then(
         context.callMaster(new ClusterAdminRequest.ListVolumes(after, PAGE_VOLUMES, stale)),
         page -> {
+          if (page.stale() && !stale) {
+            // A missing grant would look like a revocation.
+            return ClusterException.failure(
+                Code.BUSY,
+                "the masters are in safe mode, and may not know all volumes; see 'lumeo cluster status'");
+          }
           page.volumes().stream()
               .filter(volume -> !volume.trashed() && !VolumeInfo.isIncompleteCopy(volume.tags()))
               .forEach(found::add);

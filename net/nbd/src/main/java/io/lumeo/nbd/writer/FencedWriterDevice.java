@@ -27,9 +27,6 @@ final class FencedWriterDevice implements BlockDevice {
     void apply() throws IOException;
   }
 
-  private static final int SECTOR_BYTES = 512;
-  private static final int PAGE_BYTES = 4096;
-
   final NbdWriterIdentity identity;
   final Connection connection;
   final NbdAttachmentStore store;
@@ -42,7 +39,7 @@ final class FencedWriterDevice implements BlockDevice {
   private final AtomicLong ended = new AtomicLong();
   private final AtomicLong flushed = new AtomicLong();
   private volatile boolean admitted;
-  private volatile boolean hasScannedDisk;
+  private final PartitionScanDetector scan = new PartitionScanDetector();
   private volatile @Nullable String refusal;
 
   /// @param synchronous whether every change must be durable before it completes
@@ -97,14 +94,17 @@ final class FencedWriterDevice implements BlockDevice {
 
   @Override
   public void read(long offset, MemorySegment target) throws IOException {
-    onRead(offset, target);
     device.read(offset, target);
+    scan.onRead(offset, target);
   }
 
   @Override
   public boolean tryRead(long offset, MemorySegment target) throws IOException {
-    onRead(offset, target);
-    return device.tryRead(offset, target);
+    boolean isRead = device.tryRead(offset, target);
+    if (isRead) {
+      scan.onRead(offset, target);
+    }
+    return isRead;
   }
 
   @Override
@@ -167,7 +167,7 @@ final class FencedWriterDevice implements BlockDevice {
   /// Whether this may continue the earlier connection of a running guest, after a live migration or
   /// a network failure.
   boolean mayContinueGuest() {
-    return identity instanceof NbdWriterIdentity.Guest && !hasScannedDisk;
+    return identity instanceof NbdWriterIdentity.Guest && !scan.hasScanned();
   }
 
   long changeCount() {
@@ -180,14 +180,6 @@ final class FencedWriterDevice implements BlockDevice {
 
   boolean isFlushed() {
     return flushed.get() == begun.get();
-  }
-
-  /// QEMU reads the first sector of every disk that it opens. A guest that boots, or gets a new
-  /// disk, reads past it to find the partition table.
-  private void onRead(long offset, MemorySegment target) {
-    if (offset < PAGE_BYTES && offset + target.byteSize() > SECTOR_BYTES) {
-      hasScannedDisk = true;
-    }
   }
 
   private void change(DeviceChange change) throws IOException {

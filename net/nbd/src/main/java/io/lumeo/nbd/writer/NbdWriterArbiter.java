@@ -35,6 +35,10 @@ final class NbdWriterArbiter {
   /// migration and about to exit.
   private static final int SOURCE_EXIT_PERIODS = 6;
 
+  /// And this many for one of the same remote client, until keepalive has ended it if it is
+  /// half-open.
+  private static final int HALF_OPEN_PERIODS = 40;
+
   /// Finds the reason why a client must wait, if there is one.
   interface ObstacleFinder {
     Optional<String> find() throws IOException;
@@ -80,12 +84,10 @@ final class NbdWriterArbiter {
             .filter(it -> !it.isFenced())
             .collect(Collectors.toMap(it -> it, FencedWriterDevice::changeCount));
     long idleAtNanos = System.nanoTime() + grace.toNanos() / IDLE_DIVISOR;
-    boolean followsGuest =
-        writer.identity instanceof Guest
-            && counts.keySet().stream()
-                .anyMatch(it -> it.identity instanceof Guest && it.isFlushed());
+    int periods =
+        counts.keySet().stream().mapToInt(it -> periodsToWait(writer, it)).max().orElse(1);
     return await(
-        grace.multipliedBy(followsGuest ? SOURCE_EXIT_PERIODS : 1),
+        grace.multipliedBy(periods),
         () -> {
           if (continuesGuest && System.nanoTime() - idleAtNanos >= 0) {
             fenceIdleGuests(writer, counts);
@@ -102,6 +104,20 @@ final class NbdWriterArbiter {
           }
           return obstacle;
         });
+  }
+
+  private static int periodsToWait(FencedWriterDevice writer, FencedWriterDevice holder) {
+    if (!(writer.identity instanceof Guest && holder.identity instanceof Guest)) {
+      return 1;
+    }
+    if (isSameRemoteClient(holder, writer)) {
+      return HALF_OPEN_PERIODS;
+    }
+    return holder.isFlushed() ? SOURCE_EXIT_PERIODS : 1;
+  }
+
+  private static boolean isSameRemoteClient(FencedWriterDevice one, FencedWriterDevice other) {
+    return one.connection.isRemote() && one.connection.peer().equals(other.connection.peer());
   }
 
   private static void refuse(FencedWriterDevice writer, String obstacle) {
@@ -278,15 +294,12 @@ final class NbdWriterArbiter {
   private static void fenceIdleGuests(
       FencedWriterDevice successor, Map<FencedWriterDevice, Long> counts) {
     counts.forEach((other, count) -> {
-      boolean hasReconnected =
-          other.connection.isRemote()
-              && other.connection.peer().equals(successor.connection.peer());
       if (successor.identity instanceof Guest(long later)
           && other.identity instanceof Guest(long earlier)
           && earlier < later
           && !other.isFenced()
           && other.changeCount() == count
-          && (other.isFlushed() || hasReconnected)) {
+          && (other.isFlushed() || isSameRemoteClient(other, successor))) {
         displace(other, successor);
       }
     });

@@ -126,7 +126,7 @@ class NbdWriterSessionTest {
     first.write(0, DATA);
   }
 
-  /// The destination of a migration looks like a second guest if it has read a LUKS header.
+  /// The destination of a migration looks like a second guest if it happens to scan its disk first.
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void waitingGuestSucceedsOnlyOneThatLeavesWithoutWriting(boolean writes) throws Exception {

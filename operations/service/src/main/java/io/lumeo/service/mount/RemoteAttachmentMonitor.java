@@ -142,8 +142,8 @@ public final class RemoteAttachmentMonitor {
       if (DEVICES.problem(attachment).isPresent()) {
         LOG.log(
             Level.ERROR, "failing all I/O of {0}: its grant was revoked", attachment.displayName());
-        aborted = true;
         DEVICES.abortIfCurrent(attachment);
+        aborted = true;
       }
       throw e;
     }
