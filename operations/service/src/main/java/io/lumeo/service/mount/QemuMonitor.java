@@ -8,13 +8,19 @@ import java.io.BufferedReader;
 import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /// A client of the QEMU Machine Protocol (QMP). Not thread-safe.
 final class QemuMonitor implements Closeable {
@@ -34,6 +40,29 @@ final class QemuMonitor implements Closeable {
     } catch (IOException e) {
       monitor.close();
       throw e;
+    }
+  }
+
+  /// Connects and disconnects.
+  ///
+  /// @throws IOException if QEMU does not complete the handshake in time
+  static void probe(Path socket, Duration timeout) throws IOException {
+    var task =
+        new FutureTask<>(() -> {
+          connect(socket).close();
+          return true;
+        });
+    Thread.ofPlatform().daemon().start(task);
+    try {
+      task.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (ExecutionException | TimeoutException e) {
+      throw new StorageException.Failed(
+          "QEMU does not answer on %s; try again".formatted(socket), e);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted while waiting for QEMU");
+    } finally {
+      task.cancel(true); // closes the socket
     }
   }
 

@@ -31,6 +31,8 @@ record VolumeProxy(Path directory, ExternalToolRunner tools) {
   private static final String CLIENT_NODE = "client";
   private static final String OVERLAY_NODE = "overlay";
   private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration MONITOR_TIMEOUT = Duration.ofSeconds(15);
+  private static final int MAX_LAUNCHES = 4;
   private static final Duration POLL = Duration.ofMillis(5);
 
   /// The file that [#startFuse] exports.
@@ -173,7 +175,24 @@ record VolumeProxy(Path directory, ExternalToolRunner tools) {
         "driver", "qcow2", "node-name", VOLUME_NODE, "file", OVERLAY_NODE, "backing", CLIENT_NODE);
   }
 
+  /// QEMU 7.2 moves its monitor to another thread just after it has started. If a client connects
+  /// meanwhile, both threads can call `accept`, and the main thread then blocks forever.
   private void launch(VolumeSource source, List<String> server) throws IOException {
+    for (int attempt = 1; ; attempt++) {
+      launchOnce(source, server);
+      try {
+        QemuMonitor.probe(monitor(), MONITOR_TIMEOUT);
+        return;
+      } catch (StorageException.Failed e) {
+        kill();
+        if (attempt == MAX_LAUNCHES) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private void launchOnce(VolumeSource source, List<String> server) throws IOException {
     tools.requireInstalled(PACKAGE, PROGRAM);
     var command = new ArrayList<>(ExternalToolRunner.ownScope("proxy of an attached volume"));
     command.add("env");

@@ -8,6 +8,7 @@ import io.lumeo.compatibility.LumeoUpProcess;
 import io.lumeo.compatibility.containers.PluginProcess;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.Nightly;
 import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.rig.Launcher;
 import io.lumeo.testing.rig.PrivateMountNamespace;
@@ -228,6 +229,23 @@ class MountedVolumeFaultsIT {
         .isGreaterThan(700L << 20);
     assertThat(sh("umount mnt; refused 4 lumeo volume resize v 400M -y"))
         .contains("its file system has 800 MiB");
+  }
+
+  @Test
+  @Nightly
+  void proxyThatHangsAtItsStartIsReplaced() {
+    sh(
+        """
+        echo kept >mnt/f; lumeo volume umount v; mkdir bin
+        cat >bin/qemu-storage-daemon <<END
+        #!/bin/sh -e
+        $(command -v qemu-storage-daemon) "\\$@"
+        if mkdir $PWD/hung; then pkill -STOP --pidfile "\\$3"; fi
+        END
+        chmod +x bin/*
+        PATH=$PWD/bin:$PATH lumeo volume mount v mnt
+        test -d hung; grep -x kept mnt/f
+        """);
   }
 
   /// As in Longhorn's issue 2434.
