@@ -98,6 +98,7 @@
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.8</logback.version>
     <prometheus-metrics.version>1.10.0</prometheus-metrics.version>
+    <rocksdb.version>11.8.1</rocksdb.version>
     <sqlite-jdbc.version>3.54.1.0</sqlite-jdbc.version>
     <postgresql.version>42.7.15</postgresql.version>
     <jdbi.version>3.55.0</jdbi.version>
@@ -273,6 +274,11 @@
         <groupId>org.xerial</groupId>
         <artifactId>sqlite-jdbc</artifactId>
         <version>${sqlite-jdbc.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.rocksdb</groupId>
+        <artifactId>rocksdbjni</artifactId>
+        <version>${rocksdb.version}</version>
       </dependency>
       <dependency>
         <groupId>org.postgresql</groupId>

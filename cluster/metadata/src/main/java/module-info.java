@@ -8,4 +8,5 @@ module io.lumeo.cluster.metadata {
   requires static transitive org.jspecify;
 
   exports io.lumeo.cluster.metadata;
+  exports io.lumeo.cluster.metadata.kv;
 }

@@ -12,6 +12,7 @@ module io.lumeo.cluster.node {
   requires transitive io.lumeo.http;
   requires io.lumeo.s3;
   requires org.snakeyaml.engine;
+  requires rocksdbjni;
   requires transitive io.lumeo.cluster.backup;
   requires io.prometheus.metrics.model;
   requires io.prometheus.metrics.config;

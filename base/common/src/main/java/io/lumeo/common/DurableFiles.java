@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 
@@ -45,6 +46,19 @@ public final class DurableFiles {
   public static void syncParentDirectory(Path file) throws IOException {
     try (var directory = FileChannel.open(file.toAbsolutePath().resolveSibling(""), READ)) {
       directory.force(true);
+    }
+  }
+
+  /// Deletes a directory and its content, if it exists. Links are not followed.
+  ///
+  /// @throws IOException if a file cannot be deleted
+  public static void deleteRecursively(Path directory) throws IOException {
+    if (Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
+      try (var files = Files.walk(directory)) {
+        for (var file : files.toList().reversed()) {
+          Files.delete(file);
+        }
+      }
     }
   }
 }

@@ -263,8 +263,8 @@ final class ClusterInvariantChecker {
         extents.computeIfAbsent(slot.pid(), pid -> state.extent(pid).orElseThrow());
       }
     }
-    for (var version : state.files().versions(0, 1000)) {
-      for (long segment : state.files().bytesBySegment(version.id()).keySet()) {
+    for (var version : state.namespace().usage(0, 1000)) {
+      for (long segment : version.bytesBySegment().keySet()) {
         for (var slot : slotsOf(segment)) {
           extents.computeIfAbsent(slot.pid(), pid -> state.extent(pid).orElseThrow());
         }

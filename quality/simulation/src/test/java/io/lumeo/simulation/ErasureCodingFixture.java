@@ -159,7 +159,10 @@ final class ErasureCodingFixture {
 
   FileSegment segment(long id) {
     var files = cluster.state().files();
-    return files.segment(files.bytesBySegment(id).firstKey()).orElseThrow();
+    return files
+        .segment(
+            cluster.state().namespace().usage(id - 1, 1).getFirst().bytesBySegment().firstKey())
+        .orElseThrow();
   }
 
   Stripe stripe(long id) {

@@ -250,7 +250,7 @@ final class FileSimulation {
             .read(gateway, file)
             .whenComplete((_, thrown) -> {
               if (thrown != null && ClusterException.of(thrown).code() == Code.NOT_FOUND) {
-                assertThat(cluster.state().files().version(file.id())).isEmpty();
+                assertThat(cluster.state().namespace().version(file.id())).isEmpty();
               }
             });
     watch(
@@ -280,7 +280,7 @@ final class FileSimulation {
   }
 
   private ClusterFileChange completion(MultipartUpload upload) {
-    var parts = cluster.state().files().parts(upload.id(), 0).parts();
+    var parts = cluster.state().namespace().parts(upload.id(), 0);
     return new ClusterFileChange.CompleteUpload(
         upload.id(),
         parts.stream().map(MultipartUpload.Part::number).toList(),
@@ -313,7 +313,7 @@ final class FileSimulation {
     for (var upload : uploads()) {
       change(completion(upload));
     }
-    var files = cluster.state().files();
+    var files = cluster.state().namespace();
     promised.forEach(
         (path, etag) -> assertThat(files.head(path).map(FileVersion::etag)).contains(etag));
     for (var file : versions()) {
@@ -367,11 +367,12 @@ final class FileSimulation {
     if (command instanceof ClusterMetadataCommand.FinishErasureCoding finish) {
       return coded.add(finish.volume());
     }
+    expired += command instanceof ClusterMetadataCommand.ExpirePaths ? 1 : 0;
     if (!(command instanceof ClusterMetadataCommand.ChangeFiles made)) {
       return false;
     }
     moved += made.change() instanceof ClusterFileChange.MoveSpan ? 1 : 0;
-    expired += made.change() instanceof ClusterFileChange.ExpireVersions ? 1 : 0;
+
     if (made.change() instanceof ClusterFileChange.DropSegment(var segment)) {
       dropped++;
       droppedCoded += coded.contains(FileSegment.volume(segment)) ? 1 : 0;
@@ -403,7 +404,10 @@ final class FileSimulation {
 
   private List<FileVersion> versions() {
     var all =
-        cluster.state().files().list(FileListingQuery.of(FileListingQuery.Scope.VERSIONS, "", ""));
+        cluster
+            .state()
+            .namespace()
+            .list(FileListingQuery.of(FileListingQuery.Scope.VERSIONS, "", ""));
     return all.files().stream().filter(file -> !file.deleteMarker()).toList();
   }
 

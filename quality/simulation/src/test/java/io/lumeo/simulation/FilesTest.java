@@ -318,11 +318,18 @@ class FilesTest {
   }
 
   private FileVersion head(String path) {
-    return cluster.state().files().head(path).orElseThrow();
+    return cluster.state().namespace().head(path).orElseThrow();
   }
 
   private FileSegment segmentOf(long version) throws ClusterException {
-    return cluster.state().files().locate(version, 0).segments().getFirst();
+    return cluster
+        .state()
+        .namespace()
+        .locate(version, 0)
+        .flatMap(cluster.state().files()::withSegments)
+        .orElseThrow()
+        .segments()
+        .getFirst();
   }
 
   private ClusterFileStats totals() {

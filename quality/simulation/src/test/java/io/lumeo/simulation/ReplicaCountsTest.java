@@ -188,12 +188,19 @@ class ReplicaCountsTest {
   }
 
   private static FileVersion file(ClusterScenario it, String path) {
-    return it.cluster.state().files().head(path).orElseThrow();
+    return it.cluster.state().namespace().head(path).orElseThrow();
   }
 
   private static String segment(ClusterScenario it, String path) {
     return FileSegment.volume(
-        it.cluster.state().files().bytesBySegment(file(it, path).id()).firstKey());
+        it.cluster
+            .state()
+            .namespace()
+            .locate(file(it, path).id(), 0)
+            .orElseThrow()
+            .spans()
+            .getFirst()
+            .segment());
   }
 
   private static Map<String, String> override(ClusterScenario it) throws IOException {

@@ -33,6 +33,7 @@ import io.lumeo.testing.SimulatedClock;
 import io.lumeo.testing.SimulatedEventLoop;
 import io.lumeo.testing.SimulatedNetwork;
 import io.lumeo.testing.SimulatedReplicatedLog;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -351,7 +352,9 @@ final class SimulatedCluster {
     log.wipe();
     newest = new ClusterState(shape.geometry());
     newestDecision = 0;
-    backup = new MasterMetadataBackup(shape.geometry(), image, List.of());
+    backup =
+        new MasterMetadataBackup(
+            shape.geometry(), () -> new ByteArrayInputStream(image), List.of());
     names(PeerIdentity.Role.MASTER).forEach(this::start);
   }
 

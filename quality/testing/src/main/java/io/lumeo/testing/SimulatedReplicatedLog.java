@@ -3,6 +3,7 @@ package io.lumeo.testing;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.LoopCaller;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.ReplicatedLog.RaftMember;
 import io.lumeo.cluster.protocol.ReplicatedLog.StateMachine;
@@ -211,6 +212,15 @@ public final class SimulatedReplicatedLog {
       this.member = member;
       this.loop = loop;
       this.machine = machine;
+    }
+
+    @Override
+    public <T> CompletableFuture<T> betweenEntries(StateTask<T> task) {
+      try {
+        return CompletableFuture.completedFuture(task.run(LoopCaller.DIRECT));
+      } catch (IOException e) {
+        return CompletableFuture.failedFuture(e);
+      }
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.lumeo.cluster.consensus;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.cluster.protocol.LoopCaller;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import java.io.BufferedInputStream;
 import java.io.IOException;
@@ -78,7 +79,7 @@ final class OfflineRaftLogReader {
     if (latest.isPresent()) {
       RaftSnapshotStorage.verify(latest.get());
       try (var in = new BufferedInputStream(Files.newInputStream(latest.get()))) {
-        state.load(in);
+        state.loadCheckpoint(in, RaftSnapshotStorage.checkpointOf(latest.get()), LoopCaller.DIRECT);
       }
       appliedIndex = lastIndex(latest.get());
     }

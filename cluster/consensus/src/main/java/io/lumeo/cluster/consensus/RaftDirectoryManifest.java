@@ -1,14 +1,16 @@
 package io.lumeo.cluster.consensus;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.cluster.network.ConsensusProvider;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
@@ -145,11 +147,27 @@ final class RaftDirectoryManifest {
     if (Files.notExists(directory)) {
       return List.of();
     }
-    try (var files = Files.walk(directory, FileVisitOption.FOLLOW_LINKS)) {
-      return files
-          .filter(each -> Files.isRegularFile(each) && !each.endsWith(LOCK))
-          .sorted()
-          .toList();
+    var files = new TreeSet<Path>();
+    collect(directory, files);
+    return List.copyOf(files);
+  }
+
+  /// Checkpoints have checksums of their own, and are too large to read at every start.
+  private static void collect(Path path, Set<Path> files) throws IOException {
+    var name = String.valueOf(path.getFileName());
+    if (name.startsWith("checkpoint.")
+        || name.equals(ConsensusProvider.WORK_DIRECTORY)
+        || name.equals(LOCK)) {
+      return;
+    }
+    if (Files.isDirectory(path)) {
+      try (var children = Files.newDirectoryStream(path)) {
+        for (var child : children) {
+          collect(child, files);
+        }
+      }
+    } else if (Files.isRegularFile(path)) {
+      files.add(path);
     }
   }
 

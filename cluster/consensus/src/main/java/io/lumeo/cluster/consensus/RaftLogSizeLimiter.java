@@ -38,6 +38,7 @@ final class RaftLogSizeLimiter {
   private long creditBytes;
 
   private volatile boolean snapshotsFailing;
+  private volatile boolean snapshotsPostponed;
 
   /// @param requestSnapshot must not block
   RaftLogSizeLimiter(
@@ -74,11 +75,16 @@ final class RaftLogSizeLimiter {
     snapshotsFailing = fail;
   }
 
+  /// Lifts the limit while a follower [catches up][FollowerCatchUpTracker].
+  void setSnapshotsPostponed(boolean postponed) {
+    snapshotsPostponed = postponed;
+  }
+
   private boolean tryReserve(long bytes) {
     var log = division.get().getRaftLog();
     long flushed = log.getFlushIndex();
     unwritten.headMap(flushed, true).clear();
-    if (creditBytes < bytes && !snapshotsFailing) {
+    if (creditBytes < bytes && !snapshotsFailing && !snapshotsPostponed) {
       // Segments before the start index are deleted before anything more is written.
       long start = log.getStartIndex();
       var segments =

@@ -27,6 +27,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientReply;
@@ -61,6 +62,9 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
 
   private static final Duration ADDRESS_REFRESH_INTERVAL = Duration.ofMillis(500);
 
+  private static final Duration FOLLOWER_CHECK_INTERVAL = Duration.ofMillis(200);
+  private static final Duration VERIFICATION_INTERVAL = Duration.ofDays(1);
+
   static {
     ExitUtils.disableSystemExit(); // otherwise Ratis exits if its port is in use
   }
@@ -72,6 +76,10 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
   private final ClientId client = ClientId.randomId();
   private final AtomicLong callIds = new AtomicLong();
   private final ExecutorService handoffExecutor;
+  private final ApplyThread applier;
+  private final StateMachine state;
+  private final FollowerCatchUpTracker catchUp = new FollowerCatchUpTracker();
+  private volatile boolean isCatchingUp;
   private final RatisStateMachineAdapter machine;
   private final RaftLogSizeLimiter limiter;
   private final RaftServer server;
@@ -109,7 +117,9 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
             new LinkedBlockingQueue<>(),
             Thread.ofPlatform().daemon().name(self + "-raft").factory(),
             new ThreadPoolExecutor.DiscardPolicy());
-    machine = new RatisStateMachineAdapter(this::runOnLoop, state, new RaftEventHandler());
+    this.state = state;
+    applier = new ApplyThread(self + "-apply", loop, settings.onFailure());
+    machine = new RatisStateMachineAdapter(applier, state, new RaftEventHandler());
     limiter =
         new RaftLogSizeLimiter(
             settings.maxLogBytes(), this::division, () -> runOnLoop(this::reclaimLogSpace));
@@ -151,6 +161,8 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
     }
     log.running = true;
     log.runOnLoop(log::refreshAddresses);
+    log.runOnLoop(log::watchFollowers);
+    log.runOnLoop(log::scheduleVerification);
     return log;
   }
 
@@ -178,6 +190,11 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
     unconfirmed.add(result);
     confirmWaiting();
     return result;
+  }
+
+  @Override
+  public <T> CompletableFuture<T> betweenEntries(StateTask<T> task) {
+    return applier.submit(task).whenCompleteAsync((_, _) -> {}, this::runOnLoop);
   }
 
   @Override
@@ -257,6 +274,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
       transferLeadership();
     } finally {
       handoffExecutor.shutdown();
+      applier.close();
     }
     if (wasRunning) {
       new RaftDirectoryManifest(settings.directory()).recordShutdown();
@@ -285,6 +303,68 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
             loop.schedule(ADDRESS_REFRESH_INTERVAL.multipliedBy(20), this::refreshAddresses);
           });
     }
+  }
+
+  private void watchFollowers() {
+    if (!running) {
+      return;
+    }
+    loop.schedule(FOLLOWER_CHECK_INTERVAL, this::watchFollowers);
+    var log = division.getRaftLog();
+    boolean wasCatchingUp = isCatchingUp;
+
+    isCatchingUp =
+        machine.latestCheckpoint().isPresent()
+            && catchUp.update(
+                followers(),
+                log.getStartIndex(),
+                log.getNextIndex() - RatisSettings.retainedEntries(settings.maxLogBytes()),
+                loop.nanos());
+    limiter.setSnapshotsPostponed(isCatchingUp);
+    if (isCatchingUp && !wasCatchingUp) {
+      LOG.log(
+          Level.INFO,
+          "sending a checkpoint to another master; the Raft log grows until it has caught up");
+      verifyCheckpoint(); // the follower would reject a damaged one again and again
+    }
+  }
+
+  private List<FollowerCatchUpTracker.Follower> followers() {
+    var followers = division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList();
+    var nextIndexes = division.getInfo().getFollowerNextIndices();
+    return IntStream.range(
+            0, nextIndexes == null ? 0 : Math.min(nextIndexes.length, followers.size()))
+        .mapToObj(i ->
+            new FollowerCatchUpTracker.Follower(
+                followers.get(i).getId().getId().toStringUtf8(),
+                nextIndexes[i],
+                Duration.ofMillis(followers.get(i).getLastRpcElapsedTimeMs())))
+        .toList();
+  }
+
+  /// Finds damage in files that nobody reads, while the other masters still have intact copies.
+  private void scheduleVerification() {
+    loop.schedule(
+        VERIFICATION_INTERVAL,
+        () -> {
+          verifyCheckpoint();
+          scheduleVerification();
+        });
+  }
+
+  private void verifyCheckpoint() {
+    machine
+        .latestCheckpoint()
+        .ifPresent(checkpoint ->
+            loop.onComplete(
+                loop.runBlocking(() -> {
+                  state.verifyCheckpoint(checkpoint);
+                  return Ack.OK;
+                }),
+                _ -> {},
+                failure ->
+                    LOG.log(
+                        Level.WARNING, "cannot verify the checkpoint: {0}", failure.getMessage())));
   }
 
   private RaftServer.Division division() {
@@ -428,6 +508,11 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
 
   @Override
   public CompletableFuture<Long> compact() {
+    if (isCatchingUp) {
+      return ClusterException.failure(
+          Code.BUSY,
+          "another master is copying the latest snapshot; try again when it has caught up");
+    }
     bytesSinceSnapshot = 0;
     var request =
         SnapshotManagementRequest.newCreate(
@@ -450,7 +535,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
   }
 
   private void snapshotIfDue() {
-    if (running && bytesSinceSnapshot >= settings.maxLogBytes() / 4) {
+    if (running && !isCatchingUp && bytesSinceSnapshot >= settings.maxLogBytes() / 4) {
       loop.onComplete(
           compact(),
           _ -> {},
@@ -510,6 +595,11 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
       }
       bytesSinceSnapshot += sizeBytes;
       snapshotIfDue();
+    }
+
+    @Override
+    public boolean isFollowerCatchingUp() {
+      return isCatchingUp;
     }
 
     /// Operators also search the log for the Chinese phrase.

@@ -5,14 +5,11 @@ import io.lumeo.cluster.protocol.ReplicatedLog;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.concurrent.Callable;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executor;
-import java.util.concurrent.FutureTask;
+import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
@@ -23,13 +20,15 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.statemachine.StateMachineStorage;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 
-/// Adapts the state machine to Ratis, passing entries and snapshots to the event loop in log order.
+/// Adapts the state machine to Ratis, passing entries and snapshots to the [ApplyThread] in log
+/// order.
 final class RatisStateMachineAdapter extends BaseStateMachine {
   /// A listener for events of the Raft server.
   interface RaftEventListener {
@@ -38,6 +37,9 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
     void onApplied(ClientId client, long callId, Object result, int sizeBytes);
 
     void onLeaderChanged(String leader);
+
+    /// Whether a follower needs the latest snapshot and the entries after it.
+    boolean isFollowerCatchingUp();
 
     /// Called after a snapshot was taken or loaded, or could not be written.
     void onSnapshotFinished(@Nullable IOException failure);
@@ -49,14 +51,14 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
     void onLogFailed(Throwable cause);
   }
 
-  private final Executor loop;
+  private final ApplyThread applier;
   private final ReplicatedLog.StateMachine state;
   private final RaftEventListener listener;
   private final RaftSnapshotStorage snapshots = new RaftSnapshotStorage();
 
   RatisStateMachineAdapter(
-      Executor loop, ReplicatedLog.StateMachine state, RaftEventListener listener) {
-    this.loop = loop;
+      ApplyThread applier, ReplicatedLog.StateMachine state, RaftEventListener listener) {
+    this.applier = applier;
     this.state = state;
     this.listener = listener;
   }
@@ -66,7 +68,7 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
       throws IOException {
     super.initialize(server, group, storage);
     snapshots.init(storage);
-    reinitialize();
+    loadLatest(false);
   }
 
   Path snapshotDirectory() {
@@ -76,32 +78,37 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
   @Override
   public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
     var entry = transaction.getLogEntry();
-    var applied = new CompletableFuture<Message>();
-    loop.execute(() -> {
-      var data = entry.getStateMachineLogEntry();
+    var data = entry.getStateMachineLogEntry();
+    return applier.submit(loop -> {
       var command = data.getLogData();
-      var result = command.isEmpty() ? Ack.OK : state.apply(command.toByteArray());
-      updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
-      listener.onApplied(
-          ClientId.valueOf(data.getClientId()),
-          data.getCallId(),
-          result,
-          entry.getSerializedSize());
-      applied.complete(Message.EMPTY);
+      Supplier<Object> rest =
+          command.isEmpty() ? () -> Ack.OK : state.prepare(command.toByteArray(), loop);
+      loop.run(() -> {
+        var result = rest.get();
+        updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
+        listener.onApplied(
+            ClientId.valueOf(data.getClientId()),
+            data.getCallId(),
+            result,
+            entry.getSerializedSize());
+      });
+      return Message.EMPTY;
     });
-    return applied;
   }
 
   /// Queues Ratis's internal entries behind the preceding commands.
   @Override
   public void notifyTermIndexUpdated(long term, long index) {
-    loop.execute(() -> updateLastAppliedTermIndex(term, index));
+    var _ = applier.submit(_ -> updateLastAppliedTermIndex(term, index));
   }
 
   /// Signals failure with an invalid index: after an exception, Ratis would not reply to the
   /// request, and would accept no other until it timed out.
   @Override
   public long takeSnapshot() {
+    if (listener.isFollowerCatchingUp()) {
+      return RaftLog.INVALID_LOG_INDEX;
+    }
     try {
       long index = writeSnapshot();
       listener.onSnapshotFinished(null);
@@ -112,13 +119,14 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
     }
   }
 
-  /// The loop only writes to the page cache; the calling thread waits for the disk.
+  /// Entries wait meanwhile, but the loop keeps running.
   private long writeSnapshot() throws IOException {
+    var checkpoint = snapshots.newTempCheckpoint();
     TermIndex last;
     try (var out = new BufferedOutputStream(Files.newOutputStream(snapshots.tempFile()), 1 << 16)) {
       last =
-          callOnLoop(() -> {
-            state.save(out);
+          applier.await(loop -> {
+            state.saveCheckpoint(out, checkpoint, loop);
             return getLastAppliedTermIndex();
           });
     }
@@ -136,14 +144,35 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
   }
 
   @Override
-  public synchronized void reinitialize() throws IOException {
+  public void reinitialize() throws IOException {
+    loadLatest(true);
+  }
+
+  @Override
+  public @Nullable SnapshotInfo getLatestSnapshot() {
+    return snapshots.latestWithCheckpoint();
+  }
+
+  /// The directory of the latest snapshot's checkpoint, if it has one.
+  Optional<Path> latestCheckpoint() {
+    return getLatestSnapshot() instanceof SnapshotInfo latest && latest.getFiles().size() > 1
+        ? Optional.of(RaftSnapshotStorage.checkpointOf(latest.getFiles().getLast().getPath()))
+        : Optional.empty();
+  }
+
+  private synchronized void loadLatest(boolean isReceived) throws IOException {
     var latest = snapshots.verifiedLatest();
     if (latest.isPresent()) {
       var file = latest.get().getFile().getPath();
+      var checkpoint = RaftSnapshotStorage.checkpointOf(file);
+      if (isReceived) {
+        snapshots.forceAll();
+        state.verifyCheckpoint(checkpoint);
+      }
       try (var in = new BufferedInputStream(Files.newInputStream(file), 1 << 16)) {
         var _ =
-            callOnLoop(() -> {
-              state.load(in);
+            applier.await(loop -> {
+              state.loadCheckpoint(in, checkpoint, loop);
               setLastAppliedTermIndex(latest.get().getTermIndex());
               return Ack.OK;
             });
@@ -173,21 +202,5 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
   @Override
   public void close() {
     listener.onStopped();
-  }
-
-  private <T> T callOnLoop(Callable<T> work) throws IOException {
-    var task = new FutureTask<>(work);
-    loop.execute(task);
-    try {
-      return task.get();
-    } catch (ExecutionException e) {
-      if (e.getCause() instanceof IOException failure) {
-        throw failure;
-      }
-      throw new IllegalStateException("the state machine has failed", e);
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while waiting for the event loop");
-    }
   }
 }

@@ -3,6 +3,7 @@ package io.lumeo.cluster.master;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.lumeo.cluster.master.files.FileQueryRunner;
 import io.lumeo.cluster.master.leader.AdminRequestHandler;
 import io.lumeo.cluster.master.leader.ClusterFutures;
 import io.lumeo.cluster.master.leader.ClusterStatusBuilder;
@@ -29,6 +30,7 @@ import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.RpcHandler;
 import io.lumeo.cluster.protocol.RpcTransport;
 import io.lumeo.cluster.protocol.files.FileListingPage;
+import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.status.EnrolledPeer;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -92,6 +94,7 @@ public final class Master implements RpcHandler, CertificateAuthorizer {
   private final ReplicatedLog log;
   private final MasterStateMachine machine;
   private final Settings settings;
+  private final FileQueryRunner fileQueries;
   private final Map<Long, CompletableFuture<?>> pendingReplies = new LinkedHashMap<>();
   private final MovingAverage latencyMillis = new MovingAverage();
   private @Nullable LeaderRole leader;
@@ -121,6 +124,7 @@ public final class Master implements RpcHandler, CertificateAuthorizer {
     this.log = log;
     this.machine = machine;
     this.settings = settings;
+    this.fileQueries = new FileQueryRunner(loop, machine.state().namespace());
   }
 
   /// Sets a backup to restore if this master becomes the leader with an empty state. Call before
@@ -176,6 +180,11 @@ public final class Master implements RpcHandler, CertificateAuthorizer {
         .thenApply(Ack.class::cast);
   }
 
+  /// Looks up a version in this master's state, which may be stale.
+  public CompletableFuture<Optional<FileVersion>> fileVersion(long id) {
+    return fileQueries.run(files -> files.version(id));
+  }
+
   /// Returns metrics that are at most 100 ms old. May be called from any thread.
   public Metrics metrics() {
     return metrics;
@@ -214,15 +223,14 @@ public final class Master implements RpcHandler, CertificateAuthorizer {
           completedFuture(AdminRequestHandler.volumes(state, list, true));
       case ClusterAdminRequest.GetStatus status when status.stale() ->
           completedFuture(new ClusterStatusBuilder(settings, state, log.status()).buildStale());
-      case ClusterFileRequest.ListFiles list when list.stale() && rollbackWitness().isEmpty() -> {
-        var page = state.files().list(list.query());
-        yield completedFuture(
-            new FileListingPage(page.files(), page.directories(), page.next(), true));
-      }
+      case ClusterFileRequest.ListFiles list when list.stale() && rollbackWitness().isEmpty() ->
+          fileQueries
+              .run(files -> files.list(list.query()))
+              .thenApply(
+                  page -> new FileListingPage(page.files(), page.directories(), page.next(), true));
       case ClusterFileRequest.GetVersion get when get.stale() && rollbackWitness().isEmpty() ->
-          completedFuture(
-              new ClusterFileRequest.VersionReply(
-                  state.files().version(get.id()).orElse(null), true));
+          fileVersion(get.id())
+              .thenApply(found -> new ClusterFileRequest.VersionReply(found.orElse(null), true));
       default -> failedFuture(failure);
     };
   }

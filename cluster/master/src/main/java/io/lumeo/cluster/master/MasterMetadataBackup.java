@@ -1,13 +1,14 @@
 package io.lumeo.cluster.master;
 
-import io.lumeo.cluster.metadata.ClusterState;
+import io.lumeo.cluster.metadata.FileNamespace;
 import io.lumeo.cluster.metadata.MasterRestoreReconciler;
 import io.lumeo.cluster.metadata.ReplicaReportSet;
+import io.lumeo.cluster.metadata.StateImageReader;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.cluster.protocol.status.EnrolledPeer;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -18,8 +19,16 @@ import org.jspecify.annotations.Nullable;
 
 /// A snapshot of the masters' state from which they can be restored. Immutable.
 public final class MasterMetadataBackup {
+  /// The bytes returned by [io.lumeo.cluster.protocol.ClusterAdminRequest.Backup].
+  public interface Image {
+    /// Reads them from the start.
+    ///
+    /// @throws IOException if they are unavailable
+    InputStream open() throws IOException;
+  }
+
   private final ExtentGeometry geometry;
-  private final byte[] image;
+  private final Image image;
   private final @Nullable List<EnrolledPeer> revoked;
 
   /// The working disks of each datanode at the time of the backup.
@@ -27,19 +36,17 @@ public final class MasterMetadataBackup {
 
   /// Verifies and wraps a snapshot.
   ///
-  /// @param image the bytes returned by [io.lumeo.cluster.protocol.ClusterAdminRequest.Backup]
   /// @param revoked the revocations known to this master, which may be newer than the backup; null
   ///   if the cluster has a new CA, to which old revocations do not apply
   /// @throws io.lumeo.cluster.protocol.ClusterException `DAMAGED` if the snapshot is corrupt,
   ///   `INVALID` if it has a different format or geometry
   public MasterMetadataBackup(
-      ExtentGeometry geometry, byte[] image, @Nullable List<EnrolledPeer> revoked)
+      ExtentGeometry geometry, Image image, @Nullable List<EnrolledPeer> revoked)
       throws IOException {
     this.revoked = revoked;
     this.geometry = geometry;
-    this.image = image.clone();
-    var state = new ClusterState(geometry);
-    state.load(new ByteArrayInputStream(image));
+    this.image = image;
+    var state = StateImageReader.verify(geometry, image.open());
     state.nodes().forEach(node -> disks.put(node.id(), workingDisks(node.status())));
   }
 
@@ -56,13 +63,23 @@ public final class MasterMetadataBackup {
     return absent;
   }
 
+  /// Opens the image, which may wait for the disk.
+  ///
+  /// @throws IOException if it cannot be read
+  public StateImageReader open() throws IOException {
+    return new StateImageReader(geometry, image.open());
+  }
+
   /// Reconciles the backup with the datanodes' reports; see [MasterRestoreReconciler#reconcile].
   ///
   /// @throws IOException if the snapshot cannot be loaded
-  public byte[] reconcile(ReplicaReportSet reportSet, int randomOffset, Instant at)
+  public byte[] reconcile(
+      FileNamespace files, ReplicaReportSet reportSet, int randomOffset, Instant at)
       throws IOException {
     reportSet.setRevoked(revoked);
-    return MasterRestoreReconciler.reconcile(geometry, image, reportSet, randomOffset, at);
+    try (var reader = open()) {
+      return MasterRestoreReconciler.reconcile(reader, files, reportSet, randomOffset, at);
+    }
   }
 
   private static List<String> workingDisks(DatanodeStatus status) {

@@ -7,6 +7,7 @@ import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.LoopCaller;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -15,6 +16,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.function.Supplier;
 
 /// The state machine of the masters' log: a [ClusterState] that is fenced against stale proposals.
 ///
@@ -45,34 +47,70 @@ public final class MasterStateMachine implements ReplicatedLog.StateMachine {
   /// other.
   @Override
   public Object apply(byte[] entry) {
+    return prepare(entry, LoopCaller.DIRECT).get();
+  }
+
+  @Override
+  public Supplier<Object> prepare(byte[] entry, LoopCaller loop) {
     if (entry.length == Long.BYTES) {
-      return ++leaderEpoch;
+      return () -> ++leaderEpoch;
     }
     if (ByteBuffer.wrap(entry).getLong() != leaderEpoch) {
-      return new ClusterMetadataCommandResult.Rejected(
-          Code.NOT_LEADER, "the master that proposed this change is no longer the leader");
+      return () ->
+          new ClusterMetadataCommandResult.Rejected(
+              Code.NOT_LEADER, "the master that proposed this change is no longer the leader");
     }
-    return state.apply(
-        ClusterMetadataCommandCodec.decode(Arrays.copyOfRange(entry, Long.BYTES, entry.length)));
+    var command =
+        ClusterMetadataCommandCodec.decode(Arrays.copyOfRange(entry, Long.BYTES, entry.length));
+    return command instanceof ClusterMetadataCommand.Batch batch
+        ? state.prepare(batch, loop)::get
+        : () -> state.apply(command);
   }
 
   @Override
   public void save(OutputStream snapshot) throws IOException {
-    var out = new DataOutputStream(snapshot);
-    out.writeLong(leaderEpoch);
-    out.writeLong(~leaderEpoch);
+    writeEpoch(snapshot);
     state.save(snapshot);
+  }
+
+  /// See [ClusterState#saveHeap].
+  ///
+  /// @throws IOException if the stream cannot be written
+  public void saveHeap(OutputStream snapshot, LoopCaller loop) throws IOException {
+    writeEpoch(snapshot);
+    state.saveHeap(snapshot, loop);
   }
 
   @Override
   public void load(InputStream snapshot) throws IOException {
+    long saved = readEpoch(snapshot);
+    state.load(snapshot);
+    leaderEpoch = saved;
+  }
+
+  /// See [ClusterState#load(InputStream, LoopCaller.Action, LoopCaller)].
+  ///
+  /// @throws IOException if the snapshot is unreadable or damaged
+  public void load(InputStream snapshot, LoopCaller.Action<IOException> resetStore, LoopCaller loop)
+      throws IOException {
+    long saved = readEpoch(snapshot);
+    state.load(snapshot, resetStore, loop);
+    loop.run(() -> leaderEpoch = saved);
+  }
+
+  private void writeEpoch(OutputStream snapshot) throws IOException {
+    var out = new DataOutputStream(snapshot);
+    out.writeLong(leaderEpoch);
+    out.writeLong(~leaderEpoch);
+  }
+
+  private static long readEpoch(InputStream snapshot) throws IOException {
     var in = new DataInputStream(snapshot);
     long saved = in.readLong();
     if (in.readLong() != ~saved) {
       throw new ClusterException(Code.DAMAGED, "the header of the masters' snapshot is damaged");
     }
-    state.load(snapshot);
-    leaderEpoch = saved;
+    return saved;
   }
 
   long leaderEpoch() {

@@ -6,8 +6,10 @@ import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
+import java.lang.foreign.MemorySegment;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// A command that modifies [ClusterState]. Each applied command gets the next *command index*.
@@ -40,6 +42,36 @@ public sealed interface ClusterMetadataCommand {
   ///   result
   record ChangeFiles(long id, ClusterFileChange change, Instant at)
       implements ClusterMetadataCommand {}
+
+  /// A background command for files. All need protocol 1.2.
+  sealed interface FileMaintenanceCommand extends ClusterMetadataCommand {}
+
+  /// Ends [MetadataLimits#fileBytes], now that no master keeps files on its heap.
+  record LiftFileLimit() implements FileMaintenanceCommand {}
+
+  /// Removes the old versions of these paths that have expired at a time.
+  record ExpirePaths(List<String> paths, Instant at) implements FileMaintenanceCommand {}
+
+  /// Does the next page of the work that a changed rule has caused.
+  record AdvanceFileScans(Instant at) implements FileMaintenanceCommand {}
+
+  /// Adds rows of a backup to the store, before its [LoadState]. Idempotent.
+  ///
+  /// @param attempt positive; the rows of any other attempt are removed first
+  /// @param rows from [StateImageReader#nextRows]
+  record LoadFileRows(long attempt, MemorySegment rows) implements FileMaintenanceCommand {
+    @Override
+    public boolean equals(@Nullable Object other) {
+      return other instanceof LoadFileRows that
+          && attempt == that.attempt
+          && rows.mismatch(that.rows) < 0;
+    }
+
+    @Override
+    public int hashCode() {
+      return Objects.hash(attempt, rows.byteSize());
+    }
+  }
 
   // Nodes
 

@@ -8,6 +8,8 @@ import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.common.binary.BinaryDecoder;
 import io.lumeo.common.binary.BinaryEncoder;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 
 /// The binary codec for commands in the log: a type code followed by the components in order. The
 /// log outlives a release, so the meaning and layout of a type code must never change. Thread-safe.
@@ -52,7 +54,8 @@ public final class ClusterMetadataCommandCodec {
       case ClusterMetadataCommand.ChangeVolumes c ->
           c.change().restrictedVolumes().findAny().isPresent() || c.change().setsReplicas();
       case ClusterMetadataCommand.ChangeFiles c -> requiresSecondVersion(c.change());
-      case ClusterMetadataCommand.RevokeTokens _ -> true;
+      case ClusterMetadataCommand.RevokeTokens _, ClusterMetadataCommand.FileMaintenanceCommand _ ->
+          true;
       default -> false;
     };
   }
@@ -72,6 +75,11 @@ public final class ClusterMetadataCommandCodec {
           ProtocolRecordCodec.write(out.number(1).text(c.id()), c.change()).instant(c.at());
       case ClusterMetadataCommand.ChangeFiles c ->
           out.number(40).number(c.id()).json(c.change()).instant(c.at());
+      case ClusterMetadataCommand.LiftFileLimit _ -> out.number(41);
+      case ClusterMetadataCommand.ExpirePaths c -> out.number(42).texts(c.paths()).instant(c.at());
+      case ClusterMetadataCommand.AdvanceFileScans c -> out.number(43).instant(c.at());
+      case ClusterMetadataCommand.LoadFileRows c ->
+          out.number(44).number(c.attempt()).bytes(c.rows().toArray(ValueLayout.JAVA_BYTE));
       case ClusterMetadataCommand.ScanSpace _ -> out.number(2);
       case ClusterMetadataCommand.BackupCommand c -> BackupLogEntryCodec.write(out, c);
       case ClusterMetadataCommand.SetProfile c -> out.number(3).constant(c.profile());
@@ -208,6 +216,11 @@ public final class ClusterMetadataCommandCodec {
       case 40 ->
           new ClusterMetadataCommand.ChangeFiles(
               in.number(), in.json(ClusterFileChange.class), in.instant());
+      case 41 -> new ClusterMetadataCommand.LiftFileLimit();
+      case 42 -> new ClusterMetadataCommand.ExpirePaths(in.texts(), in.instant());
+      case 43 -> new ClusterMetadataCommand.AdvanceFileScans(in.instant());
+      case 44 ->
+          new ClusterMetadataCommand.LoadFileRows(in.number(), MemorySegment.ofArray(in.bytes()));
       case 23 -> new ClusterMetadataCommand.MarkLost(in.number(), in.number());
       case 24 -> new ClusterMetadataCommand.Salvage(in.text(), in.numbers(), in.flag());
       default -> throw new IllegalArgumentException("unknown command type " + kind);

@@ -1,6 +1,10 @@
 package io.lumeo.cluster.metadata;
 
+import io.lumeo.cluster.metadata.codec.FileRowBatches;
 import io.lumeo.cluster.metadata.codec.MasterStateSnapshotCodec;
+import io.lumeo.cluster.metadata.codec.RaftSnapshotFrameCodec;
+import io.lumeo.cluster.metadata.kv.KeyValueStore;
+import io.lumeo.cluster.metadata.kv.MemoryKeyValueStore;
 import io.lumeo.cluster.metadata.placement.RebalancePlanner;
 import io.lumeo.cluster.metadata.placement.ReplicaPlacementPolicy;
 import io.lumeo.cluster.metadata.restore.BackupCommandHandler;
@@ -18,11 +22,13 @@ import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
 import io.lumeo.cluster.metadata.tables.DatanodeRow;
 import io.lumeo.cluster.metadata.tables.ExtentIdSet;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ExtentMapEntry;
+import io.lumeo.cluster.protocol.LoopCaller;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicaLabel;
@@ -32,6 +38,7 @@ import io.lumeo.cluster.protocol.status.EnrolledPeer;
 import io.lumeo.cluster.protocol.status.MasterRestoreReport;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.cluster.protocol.status.VolumeSpaceBreakdown;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -44,7 +51,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -52,9 +61,16 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Queries return values that later commands do not modify, in a deterministic order: extents by
 /// pid, volumes by uuid, datanodes by id. Unless noted, they do not scan all extents. Lists for an
-/// unknown volume or datanode are empty. Not thread-safe.
+/// unknown volume or datanode are empty.
+///
+/// It is confined to an event loop, except for the methods that take a [LoopCaller]. Those wait for
+/// the disk, and belong to the one thread that applies the log.
 public final class ClusterState {
+  private final KeyValueStore store;
   private ClusterMetadataTables tables;
+
+  /// Incomplete while another thread writes an image of the tables.
+  private CompletableFuture<Ack> imageWritten = CompletableFuture.completedFuture(Ack.OK);
 
   public ClusterState(ExtentGeometry geometry) {
     this(geometry, MetadataLimits.STANDARD);
@@ -62,12 +78,52 @@ public final class ClusterState {
 
   /// Creates a state with other limits than a master's, for tests and benchmarks.
   public ClusterState(ExtentGeometry geometry, MetadataLimits limits) {
-    tables = new ClusterMetadataTables(geometry, limits);
+    this(geometry, limits, new MemoryKeyValueStore());
+  }
+
+  /// Creates a state whose files are in an empty store, which the caller owns.
+  public ClusterState(ExtentGeometry geometry, MetadataLimits limits, KeyValueStore store) {
+    this(new ClusterMetadataTables(geometry, limits, store));
+  }
+
+  ClusterState(ClusterMetadataTables tables) {
+    this.store = tables.files.store;
+    this.tables = tables;
+  }
+
+  /// Whether [#prepare] applies this command of a batch off the event loop.
+  public static boolean usesStore(ClusterMetadataCommand command) {
+    return ClusterMetadataCommandDispatcher.usesStore(command);
+  }
+
+  /// Applies a batch up to its last command that uses the store. The result applies the rest, on
+  /// the loop and in one step.
+  public Supplier<ClusterMetadataCommandResult> prepare(
+      ClusterMetadataCommand.Batch batch, LoopCaller loop) {
+    var commands = batch.commands();
+    int end = commands.size();
+    while (end > 0 && !usesStore(commands.get(end - 1))) {
+      end--;
+    }
+    var results = new ArrayList<ClusterMetadataCommandResult>();
+    for (var command : commands.subList(0, end)) {
+      synchronized (store) {
+        results.add(
+            usesStore(command)
+                ? new ClusterMetadataCommandDispatcher(tables, loop).apply(command)
+                : loop.call(() -> apply(command)));
+      }
+    }
+    var rest = new ClusterMetadataCommand.Batch(commands.subList(end, commands.size()));
+    return () -> {
+      results.addAll(((ClusterMetadataCommandResult.Batch) apply(rest)).outcomes());
+      return new ClusterMetadataCommandResult.Batch(results);
+    };
   }
 
   /// Applies a command or refuses it.
   public ClusterMetadataCommandResult apply(ClusterMetadataCommand command) {
-    var outcome = new ClusterMetadataCommandDispatcher(tables).apply(command);
+    var outcome = new ClusterMetadataCommandDispatcher(tables, LoopCaller.DIRECT).apply(command);
     tables = Objects.requireNonNullElse(tables.backups.replacement, tables);
     return outcome;
   }
@@ -76,15 +132,70 @@ public final class ClusterState {
   ///
   /// @throws IOException if the stream cannot be written
   public void save(OutputStream out) throws IOException {
-    MasterStateSnapshotCodec.write(tables, out);
+    try (var image = export(LoopCaller.DIRECT)) {
+      image.transferTo(out);
+    }
   }
 
-  /// Replaces the state with a snapshot. On failure the state is unchanged.
+  /// Returns what [#save] would write now, as a stream that later commands do not change.
+  ///
+  /// @throws IOException if the store has failed
+  public StateImageExport export(LoopCaller loop) throws IOException {
+    var heap = new ByteArrayOutputStream();
+    writeHeap(heap, loop);
+    return new StateImageExport(heap.toByteArray(), store.snapshot());
+  }
+
+  /// Like [#save], without the rows of the store.
+  ///
+  /// @throws IOException if the stream cannot be written
+  public void saveHeap(OutputStream out, LoopCaller loop) throws IOException {
+    writeHeap(out, loop);
+    new RaftSnapshotFrameCodec().write(out, new byte[0]);
+  }
+
+  private void writeHeap(OutputStream out, LoopCaller loop) throws IOException {
+    loop.run(() -> imageWritten = new CompletableFuture<>());
+    try {
+      MasterStateSnapshotCodec.write(tables, out);
+    } finally {
+      loop.run(() -> imageWritten.complete(Ack.OK));
+    }
+  }
+
+  /// Completes when no image is being written. Queries that try out a change must wait for that.
+  public CompletableFuture<Ack> awaitImageWritten() {
+    return imageWritten;
+  }
+
+  /// Replaces the state with a snapshot. On failure, only the [#namespace] may have changed.
   ///
   /// @throws ClusterException `DAMAGED` if the snapshot fails its checksums or is truncated,
   ///   `INVALID` if it has a different format or geometry
   public void load(InputStream in) throws IOException {
-    tables = MasterStateSnapshotCodec.read(tables.geometry, tables.limits, in);
+    load(in, store::clear, LoopCaller.DIRECT);
+  }
+
+  /// Replaces the state with the output of [#save] or [#saveHeap].
+  ///
+  /// @param resetStore gives the store exactly the rows that the image lacks
+  /// @throws ClusterException as [#load(InputStream)] does
+  public void load(InputStream in, LoopCaller.Action<IOException> resetStore, LoopCaller loop)
+      throws IOException {
+    synchronized (store) {
+      var loaded = MasterStateSnapshotCodec.read(tables.geometry, tables.limits, store, in);
+      if (!loaded.isMigrated) {
+        resetStore.run();
+        var frames = new RaftSnapshotFrameCodec();
+        for (var rows = frames.read(in); rows.length > 0; rows = frames.read(in)) {
+          FileRowBatches.write(rows, store);
+        }
+      }
+      if (loaded.files.namespaceBytes > 0 && new FileRowBatches(store).next().length == 0) {
+        throw RaftSnapshotFrameCodec.damaged("its file metadata is missing");
+      }
+      loop.run(() -> tables = loaded);
+    }
   }
 
   /// Checks the entire state and returns the violated invariants; empty unless there is a bug.
@@ -103,6 +214,11 @@ public final class ClusterState {
 
   public FileMetadataView files() {
     return new FileMetadataView(tables);
+  }
+
+  /// Returns the file metadata that is on disk. Thread-safe.
+  public FileNamespace namespace() {
+    return new FileNamespace(store);
   }
 
   public MetadataMemoryEstimator memory() {

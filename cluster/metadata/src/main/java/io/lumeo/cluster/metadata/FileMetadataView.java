@@ -4,38 +4,31 @@ import static java.util.Objects.requireNonNull;
 
 import io.lumeo.cluster.metadata.files.ClusterFilePaths;
 import io.lumeo.cluster.metadata.files.FileMetadataTables;
-import io.lumeo.cluster.metadata.files.FileQueryExecutor;
 import io.lumeo.cluster.metadata.files.FileSegmentRow;
-import io.lumeo.cluster.metadata.files.FileSpanRow;
 import io.lumeo.cluster.metadata.files.FileVersionRetention;
 import io.lumeo.cluster.metadata.files.MultipartUploadRow;
 import io.lumeo.cluster.metadata.tables.ClusterMetadataRowMapper;
 import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
-import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.ClusterFileStats;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
-import io.lumeo.cluster.protocol.files.FileListingPage;
-import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FileSegment;
-import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.cluster.protocol.files.FileSpan;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// A read-only view of the file metadata in [ClusterState]. Do not retain it: loading a snapshot
-/// replaces the underlying tables. Not thread-safe.
+/// A read-only view of the file metadata on the heap; [FileNamespace] has the rest. Do not retain
+/// it: loading a snapshot replaces the underlying tables. Not thread-safe.
 public final class FileMetadataView {
-  private static final int PAGE_SPANS = 128;
+
   private static final int PAGE_ROWS = 1000;
   private static final int PAGE_PROPERTIES = 50;
 
@@ -54,12 +47,6 @@ public final class FileMetadataView {
       boolean full,
       Instant writtenAt) {}
 
-  /// The page that one [ClusterFileChange.ExpireVersions] would process.
-  ///
-  /// @param changes the changes that would delete what has expired; empty if nothing has
-  /// @param last the path after which the next page begins
-  public record ExpiryPage(List<ClusterFileChange> changes, String last) {}
-
   private final ClusterMetadataTables tables;
   private final FileMetadataTables files;
 
@@ -70,65 +57,25 @@ public final class FileMetadataView {
 
   // Files
 
-  public Optional<FileVersion> head(String path) {
-    return Optional.ofNullable(files.latest(path)).map(row -> row.view(true));
-  }
-
-  public Optional<FileVersion> version(long id) {
-    return Optional.ofNullable(files.versions.get(id))
-        .map(row -> row.view(row.equals(files.latest(row.path))));
-  }
-
-  public FileListingPage list(FileListingQuery query) {
-    return new FileQueryExecutor(files, query).page();
-  }
-
-  /// Handles a [ClusterFileRequest.LocateSpans].
-  ///
-  /// @throws ClusterException `NOT_FOUND` if the version does not exist
-  public ClusterFileRequest.SpanPage locate(long version, long position) throws ClusterException {
-    var row = files.versions.get(version);
-    if (row == null) {
-      throw FileVersion.notFound(version);
-    }
-    var first = row.locate(position);
-    return spanPage(first.position(), row.spans, first.number());
-  }
-
-  /// A page of the versions and delete markers, ascending by id.
-  public List<FileVersion> versions(long afterId, int limit) {
-    return files.versions.tailMap(afterId, false).keySet().stream()
-        .limit(limit)
-        .flatMap(id -> version(id).stream())
-        .toList();
-  }
-
-  /// Returns the bytes per segment of a version, which must exist.
-  public SortedMap<Long, Long> bytesBySegment(long version) {
-    var bytes = new TreeMap<Long, Long>();
-    for (var span : requireNonNull(files.versions.get(version)).spans) {
-      bytes.merge(span.segment.id, (long) span.lengthBytes, Long::sum);
-    }
-    return bytes;
-  }
-
   /// Returns the number of versions and delete markers.
-  public int versionCount() {
-    return files.versions.size();
+  public long versionCount() {
+    return files.versionCount;
   }
 
-  /// Returns the used fraction of the memory limit for file metadata. At 1 or above, new files are
-  /// rejected.
+  /// Returns the used fraction of [MetadataLimits#fileBytes], or 0 once that limit is lifted. At 1
+  /// or above, new files are rejected.
   public double memoryRatio() {
-    return (double) files.memoryBytes / tables.limits.fileBytes();
+    return files.isLimitLifted
+        ? 0
+        : (double) (files.memoryBytes + files.namespaceBytes) / tables.limits.fileBytes();
   }
 
   /// Returns the file statistics.
   public ClusterFileStats totals() {
     return new ClusterFileStats(
-        files.current.size(),
+        files.fileCount,
         files.fileBytes,
-        files.versions.size() - files.current.size(),
+        files.versionCount - files.fileCount,
         files.uploads.size() + files.pendingUploads.size(),
         files.segments.size(),
         files.liveBytes,
@@ -139,14 +86,8 @@ public final class FileMetadataView {
 
   // Uploads, rules and properties
 
-  public ClusterFileRequest.UploadPartPage parts(long upload, int afterPart) {
-    var row = files.uploads.get(upload);
-    if (row == null) {
-      return new ClusterFileRequest.UploadPartPage(null, List.of());
-    }
-    var parts = row.parts.tailMap(afterPart, false).values().stream().limit(PAGE_ROWS);
-    return new ClusterFileRequest.UploadPartPage(
-        row.upload, parts.map(MultipartUploadRow.PartRow::part).toList());
+  public Optional<MultipartUpload> upload(long id) {
+    return Optional.ofNullable(files.uploads.get(id)).map(row -> row.upload);
   }
 
   public List<MultipartUpload> uploads(ClusterFileRequest.ListUploads page) {
@@ -203,12 +144,13 @@ public final class FileMetadataView {
     return Optional.ofNullable(files.segments.get(id)).map(this::view);
   }
 
-  /// Handles a [ClusterFileRequest.ListSpans].
-  public ClusterFileRequest.SpanPage spans(long segment, int fromOffset) {
-    var row = files.segments.get(segment);
-    return row == null
-        ? spanPage(0, List.of(), 0)
-        : spanPage(0, row.spans, row.indexAt(fromOffset));
+  /// Adds the segments to spans. Empty if one has been deleted since the spans were read.
+  public Optional<ClusterFileRequest.SpanPage> withSegments(FileNamespace.Spans page) {
+    var ids = page.spans().stream().map(FileSpan::segment).distinct().toList();
+    var segments = ids.stream().flatMap(id -> segment(id).stream()).toList();
+    return segments.size() < ids.size()
+        ? Optional.empty()
+        : Optional.of(new ClusterFileRequest.SpanPage(page.position(), page.spans(), segments));
   }
 
   /// Returns the unsealed segments. Their number is roughly the peak number of concurrent writers.
@@ -221,7 +163,7 @@ public final class FileMetadataView {
   /// @param empty true for segments without spans, false for those with spans
   public List<Long> sparseSegments(boolean empty) {
     return files.sparse.values().stream()
-        .filter(row -> row.spans.isEmpty() == empty && !tables.backups.isHeld(row))
+        .filter(row -> (row.spanCount == 0) == empty && !tables.backups.isHeld(row))
         .map(row -> row.id)
         .toList();
   }
@@ -238,7 +180,7 @@ public final class FileMetadataView {
 
   /// Whether there are no segments, versions or uploads.
   public boolean isEmpty() {
-    return files.segments.isEmpty() && files.versions.isEmpty() && files.uploads.isEmpty();
+    return files.segments.isEmpty() && files.versionCount == 0 && files.uploads.isEmpty();
   }
 
   public Set<Long> pendingUploads() {
@@ -261,36 +203,17 @@ public final class FileMetadataView {
 
   /// Returns uploads that are idle, or that a lifecycle rule has expired.
   public List<Long> idleUploads(Instant now) {
+    var retention = new FileVersionRetention(files);
     return files.uploads.values().stream()
-        .filter(new FileVersionRetention(files, now)::isAbandoned)
+        .filter(row -> retention.isAbandoned(row.upload, row.activeAt, now))
         .map(row -> row.upload.id())
         .limit(PAGE_ROWS)
         .toList();
   }
 
-  /// Returns the next page to expire; empty if no path that can expire follows `after`.
-  public Optional<ExpiryPage> expiry(String after, Instant now) {
-    var retention = new FileVersionRetention(files, now);
-    var paths = retention.page(after);
-    var changes = new ArrayList<ClusterFileChange>();
-    if (paths.stream().anyMatch(path -> !retention.expired(path).isEmpty())) {
-      changes.add(new ClusterFileChange.ExpireVersions(after));
-    }
-    // Each needs its own command, whose index becomes the id of the delete marker.
-    paths.stream()
-        .filter(retention::hasCurrentExpired)
-        .forEach(path -> changes.add(new ClusterFileChange.ExpireObject(path)));
-    return paths.isEmpty()
-        ? Optional.empty()
-        : Optional.of(new ExpiryPage(changes, paths.getLast()));
-  }
-
-  private ClusterFileRequest.SpanPage spanPage(long position, List<FileSpanRow> spans, int first) {
-    var page = spans.subList(first, Math.min(spans.size(), first + PAGE_SPANS));
-    return new ClusterFileRequest.SpanPage(
-        position,
-        page.stream().map(FileSpanRow::view).toList(),
-        page.stream().map(span -> span.segment).distinct().map(this::view).toList());
+  /// Whether a [ClusterMetadataCommand.AdvanceFileScans] has work to do.
+  public boolean hasPendingScans() {
+    return !files.expiryScans.isEmpty() || !files.replicaCountScan.prefixes.isEmpty();
   }
 
   private FileSegment view(FileSegmentRow row) {
@@ -304,7 +227,7 @@ public final class FileMetadataView {
     return new UnsealedSegment(
         view(row),
         tables.leases.containsKey(row.volume()) || !volume(row).active.isEmpty(),
-        row.spans.isEmpty() && !tables.backups.isHeld(row),
+        row.spanCount == 0 && !tables.backups.isHeld(row),
         row.isSparse(tables.geometry),
         row.isFull(tables.geometry) || tables.backups.isHeld(row),
         row.writtenAt);

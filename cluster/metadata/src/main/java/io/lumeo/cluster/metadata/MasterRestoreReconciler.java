@@ -19,11 +19,10 @@ import io.lumeo.cluster.metadata.tables.DatanodeRow;
 import io.lumeo.cluster.metadata.tables.ExtentRow;
 import io.lumeo.cluster.metadata.tables.PackedReplicaState;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.DatanodePropertyKeys;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.status.MasterRestoreReport;
-import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.time.Instant;
@@ -50,6 +49,7 @@ public final class MasterRestoreReconciler {
   private record OrphanAssignment(ClusterVolumeRow row, OrphanExtent orphan) {}
 
   private final ClusterMetadataTables tables;
+  private final FileNamespace files;
   private final ReplicaReportSet reportSet;
 
   /// The extents written since the backup, and those that no datanode has.
@@ -60,26 +60,29 @@ public final class MasterRestoreReconciler {
   /// The segments that may contain files beyond the end recorded in the backup.
   private final Set<FileSegmentRow> held = new HashSet<>();
 
-  private MasterRestoreReconciler(ClusterMetadataTables tables, ReplicaReportSet reportSet) {
+  private MasterRestoreReconciler(
+      ClusterMetadataTables tables, FileNamespace files, ReplicaReportSet reportSet) {
+    this.files = files;
     this.tables = tables;
     this.reportSet = reportSet;
   }
 
-  /// Returns a snapshot of the reconciled state. Takes seconds for a million extents.
+  /// Returns the heap image of the reconciled state. Takes seconds for a million extents.
   ///
-  /// @param backup the output of [ClusterState#save]
+  /// @param files has the backup's file rows, which reconciling never changes
   /// @param randomOffset a random value that prevents two restores of one backup from granting the
   ///   same leases
   /// @throws ClusterException under the same conditions as [ClusterState#load]
   public static byte[] reconcile(
-      ExtentGeometry geometry,
-      byte[] backup,
+      StateImageReader backup,
+      FileNamespace files,
       ReplicaReportSet reportSet,
       int randomOffset,
       Instant at)
       throws IOException {
-    var tables = MasterStateSnapshotCodec.read(geometry, new ByteArrayInputStream(backup));
-    new MasterRestoreReconciler(tables, reportSet).run(Integer.toUnsignedLong(randomOffset), at);
+    var tables = backup.tables();
+    new MasterRestoreReconciler(tables, files, reportSet)
+        .run(Integer.toUnsignedLong(randomOffset), at);
     var image = new ByteArrayOutputStream();
     MasterStateSnapshotCodec.write(tables, image);
     return image.toByteArray();
@@ -98,6 +101,7 @@ public final class MasterRestoreReconciler {
     RollbackMarkerStore.reset(tables);
     endLeasesAndTokens();
     mergeRevocations();
+    removeDiskCounters();
     tables.files.suspendKeys(); // keys may have been revoked since the backup
     registerDatanodes();
     abortErasureCoding();
@@ -319,16 +323,20 @@ public final class MasterRestoreReconciler {
     }
   }
 
+  /// The datanodes are accepted as they are, so a higher saved count must not reject them.
+  private void removeDiskCounters() {
+    List.copyOf(tables.files.properties(DatanodePropertyKeys.COUNTERS_PREFIX).keySet())
+        .forEach(key -> tables.files.setProperty(key, null));
+  }
+
   /// A file that was deleted or compacted since the backup is no longer in its recorded segment.
   private void reportMissingFiles() {
     var gone =
         tables.files.segments.values().stream()
             .filter(segment -> isLost(requireNonNull(tables.volumes.get(segment.volume()))))
+            .map(segment -> segment.id)
             .collect(Collectors.toSet());
-    tables.files.current.values().stream()
-        .filter(file -> file.spans.stream().anyMatch(span -> gone.contains(span.segment)))
-        .limit(MasterRestoreReport.MAX_MISSING_FILES)
-        .forEach(file -> tables.backups.missingFiles.add(file.path));
+    tables.backups.missingFiles.addAll(files.pathsIn(gone, MasterRestoreReport.MAX_MISSING_FILES));
   }
 
   /// A segment that was open during or after the backup may have data beyond its recorded end.

@@ -5,7 +5,8 @@ package io.lumeo.cluster.metadata;
 /// therefore needs a new protocol version.
 ///
 /// @param slots the total length of the extent tables of all volumes and snapshots
-/// @param fileBytes the estimated heap usage of file metadata
+/// @param fileBytes the heap that protocol 1.1 needs for files, until
+///   [ClusterMetadataCommand.LiftFileLimit]
 public record MetadataLimits(long extents, long slots, long fileBytes) {
   /// The limits of protocol 1.1.
   public static final MetadataLimits STANDARD =

@@ -14,7 +14,7 @@ public final class MetadataMemoryEstimator {
   private static final long EXTENT_BYTES = 200;
   private static final long SLOT_BYTES = 5;
 
-  /// A typical file. A log entry's size bounds the error.
+  /// Files are on disk, but a change that adds one may need an upload or a share of a segment.
   private static final long FILE_BYTES = 450;
 
   private final ClusterMetadataTables tables;
@@ -23,7 +23,8 @@ public final class MetadataMemoryEstimator {
     this.tables = tables;
   }
 
-  /// Returns the heap usage of all files, volumes, snapshots and extents, in constant time.
+  /// Returns the heap usage of all uploads, properties, volumes, snapshots and extents, in constant
+  /// time.
   public long usedBytes() {
     return tables.files.memoryBytes
         + tables.volumeMemoryBytes

@@ -2,7 +2,6 @@ package io.lumeo.cluster.metadata;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
-import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -43,7 +42,7 @@ import org.junit.jupiter.api.Test;
 /// Tests the file metadata commands. After each command, [ModelCluster] checks the invariants and
 /// that a rejection had no effect.
 class FileMetadataViewTest {
-  private static final System.Logger LOG = System.getLogger(FileMetadataViewTest.class.getName());
+
   private static final Duration HOUR = Duration.ofHours(1);
   private static final SortedMap<String, String> NO_METADATA = Collections.emptySortedMap();
 
@@ -135,8 +134,8 @@ class FileMetadataViewTest {
     long second = put("f");
     rule("", Duration.ZERO, Duration.ZERO);
     apply(new ClusterFileChange.Delete("f", FilePrecondition.NONE));
-    assertTrue(files().head("f").orElseThrow().deleteMarker());
-    assertTrue(files().version(second).isEmpty());
+    assertTrue(namespace().head("f").orElseThrow().deleteMarker());
+    assertTrue(namespace().version(second).isEmpty());
 
     assertEquals(first, apply(new ClusterFileChange.Restore("f")));
 
@@ -244,41 +243,9 @@ class FileMetadataViewTest {
     assertArrayEquals(image, ModelCluster.image(loaded));
     assertEquals(List.of(), loaded.invariantViolations());
     assertEquals(files().totals(), loaded.files().totals());
-    assertEquals(files().head("copy"), loaded.files().head("copy"));
-    assertEquals(segment, loaded.files().locate(first, 0).spans().getFirst().segment());
-  }
-
-  /// Logs the measurements quoted in docs/design/cluster-files.md.
-  @Test
-  @Nightly
-  void millionSmallFilesWasteNoSpaceAndUseUnder450HeapBytesEach() throws IOException {
-    long before = MetadataScaleTest.liveBytes();
-    for (int number = 0; number < 1_000_000; number++) {
-      if (end + 4096 > ExtentGeometry.STANDARD.extentBytes()) {
-        newSegment();
-      }
-      var path = "photos/2026/camera-%03d/IMG_%07d.jpeg".formatted(number % 1000, number);
-      var put = new ClusterFileChange.Put(path, content(4096), NO_METADATA, FilePrecondition.NONE);
-      assertInstanceOf(
-          ClusterMetadataCommandResult.Applied.class, cluster.state.apply(command(put)));
-    }
-    long bytes = MetadataScaleTest.liveBytes() - before;
-    var totals = files().totals();
-    LOG.log(System.Logger.Level.INFO, bytes + " bytes of memory for " + totals);
-    assertTrue(bytes < 450_000_000 && bytes < totals.memoryBytes(), bytes + " bytes");
-    assertEquals(16, totals.segments());
-    assertEquals(0, totals.garbageBytes());
+    assertEquals(namespace().head("copy"), loaded.namespace().head("copy"));
     assertEquals(
-        1_000_000, MetadataScaleTest.timed("list", () -> list(Scope.CURRENT, "", "", 1000).size()));
-    var image = MetadataScaleTest.timed("save", () -> ModelCluster.image(cluster.state));
-    var loaded = new ClusterState(ExtentGeometry.STANDARD);
-    MetadataScaleTest.timed(
-        "load of " + image.length + " bytes",
-        () -> {
-          loaded.load(new ByteArrayInputStream(image));
-          return loaded;
-        });
-    assertEquals(totals, loaded.files().totals());
+        segment, loaded.namespace().locate(first, 0).orElseThrow().spans().getFirst().segment());
   }
 
   private static List<String> naive(
@@ -314,7 +281,7 @@ class FileMetadataViewTest {
     long id = largeFile(spans);
 
     requireLocated(id, spans);
-    assertEquals(2L << 40, files().version(id).orElseThrow().sizeBytes());
+    assertEquals(2L << 40, namespace().version(id).orElseThrow().sizeBytes());
     assertEquals(List.of(), cluster.state.invariantViolations());
 
     applyUnchecked(command(new ClusterFileChange.Purge(id)));
@@ -361,20 +328,19 @@ class FileMetadataViewTest {
     long spanBytes = FileSpan.maxBytes(ExtentGeometry.STANDARD);
     for (int index : List.of(0, 1, 127, 128, 129, 255, 256, spans - 1)) {
       for (long position : List.of(index * spanBytes, (index + 1) * spanBytes - 1)) {
-        var page = assertDoesNotThrow(() -> files().locate(id, position));
+        var page = namespace().locate(id, position).orElseThrow();
         assertEquals(index * spanBytes, page.position());
         assertEquals(index, page.spans().getFirst().checksums().getFirst());
       }
     }
-    assertEquals(
-        List.of(), assertDoesNotThrow(() -> files().locate(id, spans * spanBytes)).spans());
+    assertEquals(List.of(), namespace().locate(id, spans * spanBytes).orElseThrow().spans());
   }
 
   private List<String> list(Scope scope, String prefix, String delimiter, int limit) {
     var rows = new ArrayList<String>();
     for (var query = new FileListingQuery(scope, prefix, delimiter, "", 0, limit);
         query != null; ) {
-      var page = files().list(query);
+      var page = namespace().list(query);
       var paths =
           Stream.concat(page.files().stream().map(FileVersion::path), page.directories().stream());
       rows.addAll(paths.sorted(FileMetadataViewTest::byUtf8).toList());
@@ -457,5 +423,9 @@ class FileMetadataViewTest {
 
   private FileMetadataView files() {
     return cluster.state.files();
+  }
+
+  private FileNamespace namespace() {
+    return cluster.state.namespace();
   }
 }

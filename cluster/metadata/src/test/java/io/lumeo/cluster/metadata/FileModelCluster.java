@@ -5,7 +5,6 @@ import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
-import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import java.time.Duration;
 import java.time.Instant;
@@ -41,21 +40,27 @@ final class FileModelCluster {
   /// Advances the clock, and proposes what the leader would.
   void collectAfter(Duration time) {
     now = now.plus(time);
-    for (var page = files().expiry("", now);
+    while (files().hasPendingScans()) {
+      cluster.apply(new ClusterMetadataCommand.AdvanceFileScans(now));
+    }
+    for (var page = namespace().expiry(FileNamespace.ExpiryPage.START, now);
         page.isPresent();
-        page = files().expiry(page.get().last(), now)) {
-      page.get().changes().forEach(this::apply);
+        page = namespace().expiry(page.get(), now)) {
+      cluster.apply(new ClusterMetadataCommand.ExpirePaths(page.get().paths(), now));
+      page.get().currentPaths().forEach(path -> apply(new ClusterFileChange.ExpireObject(path)));
     }
     files().idleUploads(now).forEach(id -> apply(new ClusterFileChange.AbortUpload(id, true)));
   }
 
   /// Returns the ids of all versions and delete markers.
   List<Long> ids() {
-    return files().versions(0, Integer.MAX_VALUE).stream().map(FileVersion::id).toList();
+    return namespace().usage(0, Integer.MAX_VALUE).stream()
+        .map(FileNamespace.VersionUsage::id)
+        .toList();
   }
 
   Map<String, String> metadata(long version) {
-    return files().version(version).orElseThrow().metadata();
+    return namespace().version(version).orElseThrow().metadata();
   }
 
   long apply(ClusterFileChange change) {
@@ -68,5 +73,9 @@ final class FileModelCluster {
 
   FileMetadataView files() {
     return cluster.state.files();
+  }
+
+  FileNamespace namespace() {
+    return cluster.state.namespace();
   }
 }

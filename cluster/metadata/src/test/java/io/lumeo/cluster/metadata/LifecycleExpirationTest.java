@@ -2,8 +2,6 @@ package io.lumeo.cluster.metadata;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNotNull;
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
@@ -62,11 +60,16 @@ class LifecycleExpirationTest {
     configure("b", expireAfter(1, ALL));
     model.put("b/k");
     model.now = model.now.plus(DAY.multipliedBy(2));
-    var changes = model.files().expiry("", model.now).orElseThrow().changes();
-    assertEquals(1, changes.size());
+    assertEquals(
+        List.of("b/k"),
+        model
+            .namespace()
+            .expiry(FileNamespace.ExpiryPage.START, model.now)
+            .orElseThrow()
+            .currentPaths());
 
     model.put("b/k");
-    changes.forEach(model::apply);
+    model.apply(new ClusterFileChange.ExpireObject("b/k"));
     assertFalse(isDeleted("b/k"));
   }
 
@@ -106,8 +109,8 @@ class LifecycleExpirationTest {
     long other = model.apply(new ClusterFileChange.BeginUpload("b/k", new TreeMap<>()));
 
     model.collectAfter(DAY.multipliedBy(2));
-    assertNull(model.files().parts(matching, 0).upload());
-    assertNotNull(model.files().parts(other, 0).upload());
+    assertTrue(model.files().upload(matching).isEmpty());
+    assertTrue(model.files().upload(other).isPresent());
   }
 
   /// The names sort differently with and without their slash.
@@ -138,8 +141,32 @@ class LifecycleExpirationTest {
         new ClusterFileChange.ConfigureLifecycle(bucket, new LifecycleConfig(List.of(rules))));
   }
 
+  @Test
+  void passVisitsNothingUntilSomethingIsDue() {
+    model.apply(FileModelCluster.setRule("b/", DAY.multipliedBy(30)));
+    model.put("b/k");
+    model.put("b/k");
+    model.put("b/deleted");
+    model.delete("b/deleted");
+    configure("b", expireAfter(10, ALL));
+    model.collectAfter(Duration.ZERO);
+
+    assertTrue(
+        model
+            .namespace()
+            .expiry(FileNamespace.ExpiryPage.START, model.now.plus(DAY.multipliedBy(10)))
+            .isEmpty());
+    assertEquals(
+        List.of("b/k"),
+        model
+            .namespace()
+            .expiry(FileNamespace.ExpiryPage.START, model.now.plus(DAY.multipliedBy(11)))
+            .orElseThrow()
+            .paths());
+  }
+
   private boolean isDeleted(String path) {
-    return model.files().head(path).orElseThrow().deleteMarker();
+    return model.namespace().head(path).orElseThrow().deleteMarker();
   }
 
   private static LifecycleRule expireAfter(int days, Filter filter) {

@@ -186,10 +186,7 @@ class MasterRestoreReconcilerTest {
           new DatanodeRequest.HighWaterMarks(0, 0),
           reports);
     }
-    var text =
-        Base64.getEncoder()
-            .encodeToString(
-                MasterRestoreReconciler.reconcile(TINY, backup, reportSet, 0, Instant.EPOCH));
+    var text = Base64.getEncoder().encodeToString(reconcile(backup, reportSet));
     restored.apply(new ClusterMetadataCommand.LoadState(0, text.substring(0, 40), false));
     assertTrue(restored.state.isLoading());
     restored.apply(new ClusterMetadataCommand.LoadState(1, text.substring(40), true));
@@ -198,10 +195,9 @@ class MasterRestoreReconcilerTest {
 
   private ClusterState settled(ReplicaReportSet reportSet) throws IOException {
     var state = new ClusterState(TINY);
-    state.load(
-        new ByteArrayInputStream(
-            MasterRestoreReconciler.reconcile(
-                TINY, image(old.state), reportSet, 0, Instant.EPOCH)));
+    state.apply(
+        new ClusterMetadataCommand.LoadState(
+            0, Base64.getEncoder().encodeToString(reconcile(image(old.state), reportSet)), true));
     return state;
   }
 
@@ -222,5 +218,12 @@ class MasterRestoreReconcilerTest {
 
   private List<Long> pids(String name) {
     return restored.state.slots("#" + name, 0, 10).stream().map(ExtentMapEntry::pid).toList();
+  }
+
+  private byte[] reconcile(byte[] backup, ReplicaReportSet reportSet) throws IOException {
+    try (var reader = new StateImageReader(TINY, new ByteArrayInputStream(backup))) {
+      return MasterRestoreReconciler.reconcile(
+          reader, old.state.namespace(), reportSet, 0, Instant.EPOCH);
+    }
   }
 }

@@ -14,6 +14,10 @@ import java.util.function.Consumer;
 /// Opens the replicated log of a master. A service, because the library behind it cannot be a Java
 /// module, and is on the class path of cluster processes only.
 public interface ConsensusProvider {
+  /// The state machine may keep files in `DIRECTORY/CLUSTER-UUID/work` once the log is open, and
+  /// link them into its checkpoints.
+  String WORK_DIRECTORY = "work";
+
   /// Records the first members of a new cluster in a directory that has no log yet. Without them, a
   /// master starts empty and waits until the leader adds it.
   ///

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.node;
 
+import io.lumeo.cluster.master.Master;
 import io.lumeo.cluster.master.MasterStateMachine;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -15,6 +16,7 @@ import io.lumeo.cluster.protocol.files.MultipartUpload;
 import io.lumeo.common.json.JsonRecordMapper;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
@@ -22,15 +24,29 @@ import java.util.function.BooleanSupplier;
 /// certificate identity. All clients pass through it, so none can bypass the log. Datanode reports
 /// are not logged.
 record AuditLoggingService(
-    RpcHandler master, MasterStateMachine machine, BooleanSupplier isLeader, RequestLog log)
+    Master master, MasterStateMachine machine, BooleanSupplier isLeader, RequestLog log)
     implements RpcHandler {
   private record AuditEvent(Kind kind, String target, Map<String, ?> details) {}
 
   @Override
   public CompletableFuture<? extends Record> handle(PeerIdentity from, ClusterRequest<?> request) {
+    var version =
+        isLeader.getAsBoolean() && request instanceof ClusterFileRequest.ApplyChange(_, var change)
+            ? versionOf(change)
+            : OptionalLong.empty();
+    return version.isEmpty()
+        ? handle(from, request, "")
+        : master
+            .fileVersion(version.getAsLong())
+            .thenCompose(file -> handle(from, request, file.map(FileVersion::path).orElse("")));
+  }
+
+  /// @param versionPath the path of the version that the request names by its ID
+  private CompletableFuture<? extends Record> handle(
+      PeerIdentity from, ClusterRequest<?> request, String versionPath) {
     var change =
         isLeader.getAsBoolean() && from.role() != PeerIdentity.Role.DATANODE
-            ? eventFor(request)
+            ? eventFor(request, versionPath)
             : Optional.<AuditEvent>empty();
     var reply = master.handle(from, request);
     if (change.isEmpty()) {
@@ -52,10 +68,10 @@ record AuditLoggingService(
                 change.get().details())));
   }
 
-  private Optional<AuditEvent> eventFor(ClusterRequest<?> request) {
+  private Optional<AuditEvent> eventFor(ClusterRequest<?> request, String versionPath) {
     return switch (request) {
       case ClusterAdminRequest<?> adminRequest -> eventFor(adminRequest);
-      case ClusterFileRequest.ApplyChange(_, var change) -> eventFor(change);
+      case ClusterFileRequest.ApplyChange(_, var change) -> eventFor(change, versionPath);
       case ClusterFileRequest.SealForEncoding _, ClusterFileRequest.Collect _ ->
           audited("", Map.of());
       case ClusterFileRequest.RepairFragment(var pid) -> audited(Long.toString(pid), Map.of());
@@ -111,7 +127,7 @@ record AuditLoggingService(
     };
   }
 
-  private Optional<AuditEvent> eventFor(ClusterFileChange change) {
+  private Optional<AuditEvent> eventFor(ClusterFileChange change, String versionPath) {
     return switch (change) {
       case ClusterFileChange.SetRule(var rule) -> audited(rule.prefix(), Map.of("rule", rule));
       case ClusterFileChange.SetRuleReplicas(var rule, var existingFiles) ->
@@ -128,23 +144,23 @@ record AuditLoggingService(
       case ClusterFileChange.Delete it -> accessed(it.path(), Map.of());
       case ClusterFileChange.Restore(var path) -> accessed(path, Map.of());
       case ClusterFileChange.BeginUpload it -> accessed(it.path(), Map.of());
-      case ClusterFileChange.Purge(var id) -> accessed(pathOfVersion(id), Map.of("version", id));
+      case ClusterFileChange.Purge(var id) -> accessed(versionPath, Map.of("version", id));
       case ClusterFileChange.ConfigureObjectLock(var bucket, var config) ->
           audited(bucket, Map.of("config", config));
       case ClusterFileChange.ConfigureLifecycle(var bucket, var config) ->
           audited(bucket, Map.of("config", config));
       case ClusterFileChange.PurgeBypassingGovernance(var id) ->
-          audited(pathOfVersion(id), Map.of("version", id));
+          audited(versionPath, Map.of("version", id));
       case ClusterFileChange.SetLegalHold(var id, var on) ->
-          audited(pathOfVersion(id), Map.of("version", id, "on", on));
+          audited(versionPath, Map.of("version", id, "on", on));
       case ClusterFileChange.SetRetention it ->
           Optional.of(
               new AuditEvent(
                   it.bypassGovernance() ? Kind.AUDIT : Kind.ACCESS,
-                  pathOfVersion(it.version()),
+                  versionPath,
                   Map.of("change", it)));
       case ClusterFileChange.SetObjectTags(var id, _) ->
-          accessed(pathOfVersion(id), Map.of("version", id));
+          accessed(versionPath, Map.of("version", id));
       case ClusterFileChange.ExpireObject(var path) -> accessed(path, Map.of());
       case ClusterFileChange.CompleteUpload it ->
           accessed(pathOfUpload(it.upload()), Map.of("etag", it.etag()));
@@ -161,13 +177,19 @@ record AuditLoggingService(
     };
   }
 
-  private String pathOfVersion(long id) {
-    return machine.state().files().version(id).map(FileVersion::path).orElse("");
+  private static OptionalLong versionOf(ClusterFileChange change) {
+    return switch (change) {
+      case ClusterFileChange.Purge it -> OptionalLong.of(it.version());
+      case ClusterFileChange.PurgeBypassingGovernance it -> OptionalLong.of(it.version());
+      case ClusterFileChange.SetLegalHold it -> OptionalLong.of(it.version());
+      case ClusterFileChange.SetRetention it -> OptionalLong.of(it.version());
+      case ClusterFileChange.SetObjectTags it -> OptionalLong.of(it.version());
+      default -> OptionalLong.empty();
+    };
   }
 
   private String pathOfUpload(long id) {
-    var upload = machine.state().files().parts(id, MultipartUpload.MAX_PARTS).upload();
-    return upload == null ? "" : upload.path();
+    return machine.state().files().upload(id).map(MultipartUpload::path).orElse("");
   }
 
   private static Optional<AuditEvent> audited(String target, Map<String, ?> details) {

@@ -70,6 +70,7 @@ final class MasterBootstrap implements NodeHealthReporter {
     var backup = restore.begin(consensus());
     var raft =
         new RaftLogOpener(configuration, settings, credentials, loop, network).open(consensus());
+    node.register(raft.stored());
     var log = node.register(raft.log());
     var versions = new PeerVersionTracker(loop, network, log, node.onFatal());
     var own =

@@ -4,12 +4,12 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cluster.backup.MasterBackupContents;
 import io.lumeo.cluster.master.MasterMetadataBackup;
 import io.lumeo.cluster.master.MasterStateMachine;
-import io.lumeo.cluster.metadata.DiskRollbackCounterRemover;
 import io.lumeo.cluster.network.ConsensusProvider;
 import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.common.DurableFiles;
+import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
@@ -63,7 +63,8 @@ public record MasterRestorer(NodeConfiguration configuration, NodeCredentials cr
     }
     LOG.log(Level.WARNING, "restoring from the backup taken at {0}", saved.description().takenAt());
     var revoked = isOfThisCluster(saved.description()) ? credentials.revocations() : null;
-    var image = DiskRollbackCounterRemover.removeFrom(ExtentGeometry.STANDARD, saved.image());
+    MasterMetadataBackup.Image image =
+        () -> new BufferedInputStream(Files.newInputStream(directory().resolve(IN_PROGRESS_FILE)));
     return Optional.of(new MasterMetadataBackup(ExtentGeometry.STANDARD, image, revoked));
   }
 

@@ -2,9 +2,8 @@ package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.backup.MasterBackupContents;
-import io.lumeo.cluster.master.MasterStateMachine;
 import io.lumeo.cluster.network.NodeCredentials;
-import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.node.rocksdb.RocksDbStateMachine;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -22,11 +21,12 @@ public final class MasterStateExporter {
   /// @throws StorageException.Damaged if its log or snapshot is damaged
   public static MasterBackupContents read(NodeConfiguration master, boolean singleMaster)
       throws IOException {
-    try (var _ = DirectoryLock.acquire(master.dataDirectory())) {
-      var cluster = NodeCredentials.load(master.certificates()).clusterUuid();
-      var machine = new MasterStateMachine(ExtentGeometry.STANDARD);
+    var cluster = NodeCredentials.load(master.certificates()).clusterUuid();
+    try (var _ = DirectoryLock.acquire(master.dataDirectory());
+        var stored = RocksDbStateMachine.create(master.raftDirectory(), cluster, _ -> {})) {
+      var machine = stored.machine();
       var members =
-          MasterBootstrap.consensus().readOffline(master.raftDirectory(), cluster, machine);
+          MasterBootstrap.consensus().readOffline(master.raftDirectory(), cluster, stored);
       if (machine.state().isEmpty()) {
         throw new StorageException.NotFound(
             "%s has not received the cluster's state; use another master, or a backup"

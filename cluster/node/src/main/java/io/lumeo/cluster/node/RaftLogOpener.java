@@ -4,10 +4,10 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cluster.master.MasterStateMachine;
 import io.lumeo.cluster.network.ConsensusProvider;
 import io.lumeo.cluster.network.NodeCredentials;
+import io.lumeo.cluster.node.rocksdb.RocksDbStateMachine;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.EventLoop;
-import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.MasterClient;
 import io.lumeo.cluster.protocol.RpcTransport;
 import io.lumeo.common.RetryWindow;
@@ -37,7 +37,11 @@ record RaftLogOpener(
   private static final Duration REMOVAL_TIMEOUT = Duration.ofMinutes(2);
 
   /// A log and its state machine.
-  record OpenedLog(ConsensusProvider.Log log, MasterStateMachine state) {}
+  record OpenedLog(ConsensusProvider.Log log, RocksDbStateMachine stored) {
+    MasterStateMachine state() {
+      return stored.machine();
+    }
+  }
 
   /// Must not be called on the loop.
   ///
@@ -68,7 +72,20 @@ record RaftLogOpener(
   }
 
   private OpenedLog openLog(ConsensusProvider consensus) throws IOException {
-    var state = new MasterStateMachine(ExtentGeometry.STANDARD);
+    var state =
+        RocksDbStateMachine.create(
+            settings.directory(), credentials.clusterUuid(), settings.onFailure());
+    try {
+      return openLog(consensus, state);
+    } catch (IOException e) {
+      try (state) {
+        throw e;
+      }
+    }
+  }
+
+  private OpenedLog openLog(ConsensusProvider consensus, RocksDbStateMachine state)
+      throws IOException {
     var log = consensus.open(loop, credentials, settings, state);
     try {
       new MasterAddressUpdater(configuration)

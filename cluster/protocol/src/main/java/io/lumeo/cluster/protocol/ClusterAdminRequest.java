@@ -182,6 +182,9 @@ public sealed interface ClusterAdminRequest<R extends Record> extends ClusterReq
   ///   become immutable, and none is deleted until a [HoldBackup] releases them
   record Backup(String id, boolean freeze, long offset) implements BackupRequest<BackupPart> {}
 
+  /// A part of the image.
+  ///
+  /// @param totalBytes exact in the last part; in the others, only greater than the bytes so far
   record BackupPart(long totalBytes, MemorySegment bytes) {}
 
   /// Renews or releases a [Backup]'s hold on its extents. A hold expires two minutes after its last

@@ -3,8 +3,10 @@ package io.lumeo.cluster.protocol;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The masters' consensus log, implemented with Raft in production. Confined to the master's event
@@ -21,6 +23,17 @@ public interface ReplicatedLog {
   /// Succeeds once a majority has confirmed, after this call, that this master is the leader, and
   /// it has applied all previously committed entries. Costs one log entry.
   CompletableFuture<Ack> confirmLeadership();
+
+  /// Runs a task that may block on the thread that applies the log, before any later entry.
+  <T> CompletableFuture<T> betweenEntries(StateTask<T> task);
+
+  /// A task for [#betweenEntries].
+  interface StateTask<T> {
+    /// Runs while no entry is applied.
+    ///
+    /// @throws IOException to fail the result
+    T run(LoopCaller loop) throws IOException;
+  }
 
   /// Returns the current term if this master considers itself the leader and has applied all
   /// entries of earlier terms; otherwise 0.
@@ -54,7 +67,9 @@ public interface ReplicatedLog {
       List<RaftMember> members,
       List<String> silent) {}
 
-  /// The state machine that committed entries are applied to. Called on the master's event loop.
+  /// The state machine that committed entries are applied to. The first three methods are called on
+  /// the master's event loop. A real log calls the others instead, on a thread that may wait for a
+  /// disk; their defaults suit a state that is all on the heap.
   interface StateMachine {
     Object apply(byte[] command);
 
@@ -67,5 +82,33 @@ public interface ReplicatedLog {
     ///
     /// @throws IOException if the snapshot is unreadable or damaged
     void load(InputStream snapshot) throws IOException;
+
+    /// Applies the part of a command that needs the disk. The result applies the rest, on the loop.
+    default Supplier<Object> prepare(byte[] command, LoopCaller loop) {
+      return () -> apply(command);
+    }
+
+    /// Writes a snapshot, and may create the directory `checkpoint` with immutable files that
+    /// belong to it.
+    ///
+    /// @throws IOException if either cannot be written
+    default void saveCheckpoint(OutputStream snapshot, Path checkpoint, LoopCaller loop)
+        throws IOException {
+      loop.run(() -> save(snapshot));
+    }
+
+    /// Replaces the state with the output of [#saveCheckpoint].
+    ///
+    /// @throws IOException if it is unreadable or damaged
+    default void loadCheckpoint(InputStream snapshot, Path checkpoint, LoopCaller loop)
+        throws IOException {
+      loop.run(() -> load(snapshot));
+    }
+
+    /// Reads all of a checkpoint and verifies its checksums. May be called on any thread but the
+    /// loop.
+    ///
+    /// @throws IOException if it is damaged
+    default void verifyCheckpoint(Path checkpoint) throws IOException {}
   }
 }

@@ -6,6 +6,7 @@ import io.lumeo.cluster.master.leader.ClusterFutures;
 import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.FileMetadataView;
+import io.lumeo.cluster.metadata.FileNamespace;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
@@ -18,6 +19,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Gatherers;
+import java.util.stream.Stream;
 
 /// The garbage collector for files. It purges expired versions, discards abandoned uploads, seals
 /// segments and deletes empty ones. It only proposes changes; the state machine validates them
@@ -28,23 +31,34 @@ final class FileGarbageCollector {
   /// How long a pending upload survives without renewal, in lease periods.
   private static final int UPLOAD_TIMEOUT_LEASES = 20;
 
-  /// Expiry visits all old versions, so it runs only once per this many scans.
+  /// Fits a log entry with the longest paths.
+  private static final int PATHS_PER_COMMAND = 32;
+
+  /// Expiry runs once per this many scans.
   private static final int SCANS_PER_EXPIRY = 12;
+
+  private static final double LIFT_LIMIT_RATIO = 0.01;
 
   /// A segment that awaits erasure coding is sealed after this idle time, even if it is not full.
   private static final Duration IDLE_SEAL_TIMEOUT = Duration.ofHours(1);
 
   private final LeaderTermContext term;
   private final FileSegmentAllocator allocator;
+  private final FileQueryRunner queries;
 
   /// The time at which each pending upload was last renewed or first seen by this leader.
   private final Map<Long, Long> renewedNanos = new HashMap<>();
 
   private CompletableFuture<Ack> periodic = ClusterFutures.done();
+  private CompletableFuture<Ack> expiring = ClusterFutures.done();
+  private CompletableFuture<Ack> scanning = ClusterFutures.done();
+  private boolean isDiskNearlyFull;
   private boolean started;
   private long scans;
 
-  FileGarbageCollector(LeaderTermContext term, FileSegmentAllocator allocator) {
+  FileGarbageCollector(
+      LeaderTermContext term, FileSegmentAllocator allocator, FileQueryRunner queries) {
+    this.queries = queries;
     this.term = term;
     this.allocator = allocator;
   }
@@ -63,7 +77,11 @@ final class FileGarbageCollector {
   }
 
   CompletableFuture<Ack> collectNow() {
-    return expire("").thenCompose(_ -> abortIdleUploads()).thenCompose(_ -> sweep());
+    return finishScans().thenCompose(_ -> expire()).thenCompose(_ -> sweep());
+  }
+
+  boolean isDiskNearlyFull() {
+    return isDiskNearlyFull;
   }
 
   CompletableFuture<Ack> sealForEncoding() {
@@ -74,27 +92,91 @@ final class FileGarbageCollector {
             .toList());
   }
 
+  /// Scans and expiry may take hours, so nothing waits for them.
   private void tick() {
     if (periodic.isDone()) {
-      periodic = scans++ % SCANS_PER_EXPIRY == 0 ? collectNow() : sweep();
+      periodic = sweep().thenCompose(_ -> checkLimits());
       term.runInBackground(periodic);
+    }
+    term.runInBackground(scanning.isDone() ? finishScans() : ClusterFutures.done());
+    if (scans++ % SCANS_PER_EXPIRY == 0 && expiring.isDone()) {
+      expiring = expire();
+      term.runInBackground(expiring);
     }
   }
 
-  private CompletableFuture<Ack> expire(String after) {
-    var time = term.clock().now();
-    var page = time.isTrusted() ? files().expiry(after, time.wall()).orElse(null) : null;
-    if (page == null) {
-      return ClusterFutures.done();
+  /// The limit of protocol 1.1 is lifted long before it matters. That is refused, and so tried
+  /// again, until all masters are upgraded.
+  private CompletableFuture<Ack> checkLimits() {
+    return term.bindToTerm(queries.run(FileNamespace::isNearlyFull))
+        .thenCompose(isFull -> {
+          if (isFull && !isDiskNearlyFull) {
+            LOG.log(
+                Level.ERROR,
+                "the metadata disk is nearly full, so new files are refused; free or add space");
+          }
+          isDiskNearlyFull = isFull;
+          return files().memoryRatio() > LIFT_LIMIT_RATIO
+              ? propose(new ClusterMetadataCommand.LiftFileLimit())
+              : ClusterFutures.done();
+        });
+  }
+
+  private CompletableFuture<Ack> finishScans() {
+    if (scanning.isDone()) {
+      scanning = new CompletableFuture<>();
+      advanceScans(scanning);
     }
-    var step = page.changes().isEmpty() ? term.sleep(Duration.ZERO) : proposeAll(page.changes());
-    var rest = new CompletableFuture<Ack>();
-    // Completes in a new task, because chaining thousands of pages could overflow the stack.
+    return scanning;
+  }
+
+  /// Does not chain futures, because thousands of pages would overflow the stack.
+  private void advanceScans(CompletableFuture<Ack> done) {
+    if (files().hasPendingScans()) {
+      term.onComplete(
+          term.commit(new ClusterMetadataCommand.AdvanceFileScans(term.clock().now().latest())),
+          _ -> advanceScans(done),
+          done::completeExceptionally);
+    } else {
+      done.complete(Ack.OK);
+    }
+  }
+
+  private CompletableFuture<Ack> expire() {
+    var done = new CompletableFuture<Ack>();
+    expireAfter(FileNamespace.ExpiryPage.START, done);
+    return done.thenCompose(_ -> abortIdleUploads());
+  }
+
+  private void expireAfter(FileNamespace.ExpiryPage previous, CompletableFuture<Ack> done) {
+    var time = term.clock().now();
+    if (!time.isTrusted()) {
+      done.complete(Ack.OK);
+      return;
+    }
     term.onComplete(
-        step.thenCompose(_ -> expire(page.last())),
-        done -> term.schedule(Duration.ZERO, () -> rest.complete(done)),
-        failure -> term.schedule(Duration.ZERO, () -> rest.completeExceptionally(failure)));
-    return rest;
+        queries.run(files -> files.expiry(previous, time.wall())),
+        next ->
+            next.ifPresentOrElse(
+                page ->
+                    term.onComplete(
+                        expirePage(page),
+                        _ -> expireAfter(page, done),
+                        done::completeExceptionally),
+                () -> done.complete(Ack.OK)),
+        done::completeExceptionally);
+  }
+
+  private CompletableFuture<Ack> expirePage(FileNamespace.ExpiryPage page) {
+    var at = term.clock().now().earliest();
+    var old =
+        page.paths().stream()
+            .gather(Gatherers.windowFixed(PATHS_PER_COMMAND))
+            .map(paths -> propose(new ClusterMetadataCommand.ExpirePaths(paths, at)));
+    // Each needs its own command, whose index becomes the id of the delete marker.
+    var current =
+        page.currentPaths().stream().map(path -> propose(new ClusterFileChange.ExpireObject(path)));
+    return ClusterFutures.all(Stream.concat(old, current).toList());
   }
 
   private CompletableFuture<Ack> abortIdleUploads() {
@@ -155,10 +237,15 @@ final class FileGarbageCollector {
     return ClusterFutures.all(changes.stream().map(this::propose).toList());
   }
 
-  /// Ignores rejections, which only mean that a concurrent change won.
   private CompletableFuture<Ack> propose(ClusterFileChange change) {
+    return propose(new ClusterMetadataCommand.ChangeFiles(0, change, term.clock().timeOf(change)));
+  }
+
+  /// Ignores rejections, which only mean that a concurrent change won, or that an upgrade is
+  /// unfinished.
+  private CompletableFuture<Ack> propose(ClusterMetadataCommand command) {
     return ClusterFutures.recover(
-        term.commit(new ClusterMetadataCommand.ChangeFiles(0, change, term.clock().timeOf(change))),
+        term.commit(command),
         failure ->
             failure.code() == Code.NOT_LEADER ? failedFuture(failure) : ClusterFutures.done());
   }

@@ -2,12 +2,12 @@ package io.lumeo.cluster.master.files;
 
 import io.lumeo.cluster.master.repair.ReplicaRepairer;
 import io.lumeo.cluster.metadata.FileMetadataView;
+import io.lumeo.cluster.metadata.FileNamespace;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.files.ClusterFileHealth;
 import io.lumeo.cluster.protocol.files.ClusterFileHealth.State;
 import io.lumeo.cluster.protocol.files.FileSegment;
-import io.lumeo.cluster.protocol.files.FileVersion;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -17,11 +17,14 @@ import java.util.Map;
 /// Evaluates the health of files from the availability of their replicas and fragments. Use one
 /// instance per request.
 final class FileHealthEvaluator {
-  private static final int VERSIONS_PER_PAGE = 5000;
+  static final int VERSIONS_PER_PAGE = 5000;
   private static final int FILES_PER_PAGE = 200;
   private static final int MAX_LISTED_FRAGMENTS = 100;
 
   private record SegmentHealth(State state, boolean erasureCoded, List<Long> missingFragments) {}
+
+  /// Of a segment that was emptied after the file was read.
+  private static final SegmentHealth COMPACTED = new SegmentHealth(State.HEALTHY, false, List.of());
 
   private final FileMetadataView files;
   private final ReplicaRepairer repairer;
@@ -32,15 +35,15 @@ final class FileHealthEvaluator {
     this.repairer = repairer;
   }
 
-  ClusterFileHealth evaluate(FileVersion file) {
+  ClusterFileHealth evaluate(FileNamespace.VersionUsage file) {
     var worst = State.HEALTHY;
     long erasureCodedBytes = 0;
     long lostBytes = 0;
     var missing = new ArrayList<Long>();
-    for (var part : files.bytesBySegment(file.id()).entrySet()) {
+    for (var part : file.bytesBySegment().entrySet()) {
       var segmentHealth =
           segments.computeIfAbsent(
-              part.getKey(), id -> evaluateSegment(files.segment(id).orElseThrow()));
+              part.getKey(), id -> files.segment(id).map(this::evaluateSegment).orElse(COMPACTED));
       worst = Collections.max(List.of(worst, segmentHealth.state()));
       erasureCodedBytes += segmentHealth.erasureCoded() ? part.getValue() : 0;
       lostBytes += segmentHealth.state() == State.UNAVAILABLE ? part.getValue() : 0;
@@ -51,8 +54,7 @@ final class FileHealthEvaluator {
         file.id(), file.path(), worst, erasureCodedBytes, lostBytes, named);
   }
 
-  ClusterFileRequest.UnhealthyFilePage listUnhealthy(long afterId) {
-    var page = files.versions(afterId, VERSIONS_PER_PAGE);
+  ClusterFileRequest.UnhealthyFilePage listUnhealthy(List<FileNamespace.VersionUsage> page) {
     var found = new ArrayList<ClusterFileHealth>();
     for (var file : page) {
       var health = evaluate(file);

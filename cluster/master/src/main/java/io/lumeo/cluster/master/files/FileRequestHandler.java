@@ -9,6 +9,7 @@ import io.lumeo.cluster.master.repair.ErasureCodingScheduler;
 import io.lumeo.cluster.master.repair.ReplicaRepairer;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.FileMetadataView;
+import io.lumeo.cluster.metadata.FileNamespace;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
@@ -16,8 +17,12 @@ import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.problem.RemedyAction;
+import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /// Handles file requests on the leader. Queries run after leadership is confirmed, so they see the
 /// latest state.
@@ -27,6 +32,7 @@ public final class FileRequestHandler {
   }
 
   private final LeaderTermContext term;
+  private final FileQueryRunner queries;
   private final FileSegmentAllocator allocator;
   private final FileGarbageCollector collector;
   private final ErasureCodingScheduler erasureCoding;
@@ -38,7 +44,8 @@ public final class FileRequestHandler {
     this.erasureCoding = erasureCoding;
     this.repairer = repairer;
     allocator = new FileSegmentAllocator(term, repairer);
-    collector = new FileGarbageCollector(term, allocator);
+    queries = new FileQueryRunner(term.loop(), term.state().namespace());
+    collector = new FileGarbageCollector(term, allocator, queries);
     if (!term.state().files().isEmpty()) {
       collector.start();
       erasureCoding.start();
@@ -50,13 +57,16 @@ public final class FileRequestHandler {
     erasureCoding.start();
     return switch (request) {
       case ClusterFileRequest.ApplyChange(var id, var change) -> change(id, change);
-      case ClusterFileRequest.Head(var path) -> read(files -> versionReply(files.head(path)));
-      case ClusterFileRequest.Prefetch prefetch -> read(files -> prefetch(files, prefetch));
+      case ClusterFileRequest.Head(var path) -> query(files -> versionReply(files.head(path)));
+      case ClusterFileRequest.Prefetch prefetch -> prefetch(prefetch);
       case ClusterFileRequest.GetVersion(var id, _) ->
-          read(files -> versionReply(files.version(id)));
-      case ClusterFileRequest.ListFiles(var query, _) -> read(files -> files.list(query));
+          query(files -> versionReply(files.version(id)));
+      case ClusterFileRequest.ListFiles(var query, _) -> query(files -> files.list(query));
       case ClusterFileRequest.LocateSpans(var id, var position) -> locate(id, position);
-      case ClusterFileRequest.GetUpload(var id, var after) -> read(files -> files.parts(id, after));
+      case ClusterFileRequest.GetUpload(var id, var after) ->
+          query(files -> files.parts(id, after))
+              .thenApply(parts ->
+                  new ClusterFileRequest.UploadPartPage(files().upload(id).orElse(null), parts));
       case ClusterFileRequest.ListUploads page ->
           read(files -> new ClusterFileRequest.UploadPage(files.uploads(page)));
       case ClusterFileRequest.ListRules _ ->
@@ -66,11 +76,14 @@ public final class FileRequestHandler {
       case ClusterFileRequest.ListProperties page -> read(files -> files.properties(page));
       case ClusterFileRequest.GetTotals _ -> read(FileMetadataView::totals);
       case ClusterFileRequest.GetHealth(var id) ->
-          read(files ->
-              new FileHealthEvaluator(files, repairer)
-                  .evaluate(files.version(id).orElseThrow(() -> FileVersion.notFound(id))));
+          query(files -> files.usage(id - 1, 1).stream().filter(it -> it.id() == id).findAny())
+              .thenCompose(usage ->
+                  execute(files ->
+                      new FileHealthEvaluator(files, repairer)
+                          .evaluate(usage.orElseThrow(() -> FileVersion.notFound(id)))));
       case ClusterFileRequest.ListUnhealthyFiles(var after) ->
-          read(files -> new FileHealthEvaluator(files, repairer).listUnhealthy(after));
+          query(files -> files.usage(after, FileHealthEvaluator.VERSIONS_PER_PAGE))
+              .thenApply(page -> new FileHealthEvaluator(files(), repairer).listUnhealthy(page));
       case ClusterFileRequest.GetErasureCodingStatus _ ->
           read(_ ->
               term.state()
@@ -89,7 +102,11 @@ public final class FileRequestHandler {
           completedFuture(new ClusterFileRequest.SegmentAssignment(allocator.claimForCompaction()));
       case ClusterFileRequest.ListSpans(var id, var from) -> {
         allocator.renewCompactionClaim(id);
-        yield read(files -> files.spans(id, from));
+        yield query(files -> files.spans(id, from))
+            .thenApply(spans ->
+                files()
+                    .withSegments(spans)
+                    .orElse(new ClusterFileRequest.SpanPage(0, List.of(), List.of())));
       }
     };
   }
@@ -104,31 +121,65 @@ public final class FileRequestHandler {
               .of()
               .withInstruction("correct it, or confirm it with '{command}'"));
     }
+    if (collector.isDiskNearlyFull()
+        && term.state()
+                .memory()
+                .growthBytes(new ClusterMetadataCommand.ChangeFiles(id, change, Instant.EPOCH))
+            > 0) {
+      return ClusterException.failure(
+          Code.NO_SPACE,
+          "the metadata disk of master %s is nearly full; free or add space on every master, or permanently delete files"
+              .formatted(term.log().status().self()));
+    }
     var at = term.clock().timeOf(change);
     return term.propose(new ClusterMetadataCommand.ChangeFiles(id, change, at))
-        .thenApply(applied -> {
-          long createdId = applied.pids().getFirst();
-          return new ClusterFileRequest.ChangeReply(
-              createdId, at, term.state().files().version(createdId).orElse(null));
-        });
+        .thenApply(
+            applied -> new ClusterFileRequest.ChangeReply(applied.pid(), at, applied.file()));
   }
 
   /// Skips the leadership check for known versions. Their data is immutable and readers verify it,
   /// so a stale location costs only a retry, whereas the check would add a round trip to every
   /// read.
   private CompletableFuture<ClusterFileRequest.SpanPage> locate(long version, long position) {
-    StateQuery<ClusterFileRequest.SpanPage> stateQuery = files -> files.locate(version, position);
-    return term.state().files().version(version).isPresent()
-        ? execute(stateQuery)
-        : read(stateQuery);
+    return queries
+        .run(files -> files.locate(version, position))
+        .thenCompose(found ->
+            found.isPresent()
+                ? completedFuture(found)
+                : query(files -> files.locate(version, position)))
+        .thenCompose(found ->
+            found.isEmpty()
+                ? failedFuture(FileVersion.notFound(version))
+                : files()
+                    .withSegments(found.get())
+                    .map(CompletableFuture::completedFuture)
+                    .orElseGet(() -> locate(version, position)));
   }
 
-  private static ClusterFileRequest.PrefetchReply prefetch(
-      FileMetadataView files, ClusterFileRequest.Prefetch request) throws ClusterException {
-    var version = files.head(request.path()).orElse(null);
+  /// Starts again if compaction has removed a segment in between.
+  private CompletableFuture<ClusterFileRequest.PrefetchReply> prefetch(
+      ClusterFileRequest.Prefetch request) {
+    return query(files -> files.locateHead(request.path()))
+        .thenCompose(head -> {
+          var spans = head.flatMap(found -> files().withSegments(found.spans()));
+          return head.isPresent() && spans.isEmpty()
+              ? prefetch(request)
+              : completedFuture(
+                  prefetchReply(
+                      request,
+                      head.map(FileNamespace.LocatedVersion::version).orElse(null),
+                      spans.orElse(null)));
+        });
+  }
+
+  private ClusterFileRequest.PrefetchReply prefetchReply(
+      ClusterFileRequest.Prefetch request,
+      @Nullable FileVersion version,
+      ClusterFileRequest.@Nullable SpanPage spans) {
+    var files = files();
     return new ClusterFileRequest.PrefetchReply(
         version,
-        version == null ? null : files.locate(version.id(), 0),
+        spans,
         files.rule(request.directory()),
         request.properties().stream()
             .limit(ClusterFileRequest.Prefetch.MAX_PROPERTIES)
@@ -146,6 +197,14 @@ public final class FileRequestHandler {
 
   private static ClusterFileRequest.VersionReply versionReply(Optional<FileVersion> version) {
     return new ClusterFileRequest.VersionReply(version.orElse(null), false);
+  }
+
+  private FileMetadataView files() {
+    return term.state().files();
+  }
+
+  private <R> CompletableFuture<R> query(Function<FileNamespace, R> query) {
+    return term.confirmLeadership().thenCompose(_ -> queries.run(query));
   }
 
   private <R> CompletableFuture<R> read(StateQuery<R> stateQuery) {

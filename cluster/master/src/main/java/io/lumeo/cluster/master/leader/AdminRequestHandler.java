@@ -17,6 +17,7 @@ import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.LoopCaller;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import java.util.List;
@@ -74,8 +75,8 @@ public final class AdminRequestHandler {
       case ClusterAdminRequest.Salvage salvage -> salvageService.salvage(salvage);
       case ClusterAdminRequest.ListChunks list -> read(() -> chunks(list));
       case ClusterAdminRequest.GetChunk(var pid) -> read(() -> chunk(pid));
-      case ClusterAdminRequest.ExplainSpace(var volume) -> read(() -> state.explain(volume));
-      case ClusterAdminRequest.PreviewChange(var change) -> read(() -> state.preview(change));
+      case ClusterAdminRequest.ExplainSpace(var volume) -> tryOut(() -> state.explain(volume));
+      case ClusterAdminRequest.PreviewChange(var change) -> tryOut(() -> state.preview(change));
       case ClusterAdminRequest.GetStatus _ -> read(status::get);
       case ClusterAdminRequest.ScanSpace _ -> scanScheduler.refreshAndScan();
       case ClusterAdminRequest.SetSpaceProfile(var replay) ->
@@ -192,5 +193,18 @@ public final class AdminRequestHandler {
   public static ClusterAdminRequest.LeaderReply leader(ReplicatedLog log) {
     var status = log.status();
     return new ClusterAdminRequest.LeaderReply(status.self(), status.leader());
+  }
+
+  /// These queries change the tables and undo that, which an image in progress must not see.
+  private <R> CompletableFuture<R> tryOut(LoopCaller.Task<R, ClusterException> query) {
+    return term.confirmLeadership()
+        .thenCompose(_ -> state.awaitImageWritten())
+        .thenCompose(_ -> {
+          try {
+            return CompletableFuture.completedFuture(query.run());
+          } catch (ClusterException refusal) {
+            return CompletableFuture.failedFuture(refusal);
+          }
+        });
   }
 }

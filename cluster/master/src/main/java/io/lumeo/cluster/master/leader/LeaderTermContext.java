@@ -21,6 +21,7 @@ import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -48,6 +49,7 @@ public final class LeaderTermContext {
   private final Set<ConditionWaiter> waiters = new LinkedHashSet<>();
   private final ClusterClock clock;
   private final CertificateExpiryTracker certificates;
+  private final List<Runnable> cleanups = new ArrayList<>();
   private boolean ended;
 
   public LeaderTermContext(
@@ -72,6 +74,12 @@ public final class LeaderTermContext {
 
   public void end() {
     ended = true;
+    cleanups.forEach(Runnable::run);
+  }
+
+  /// Runs a task when the term ends.
+  public void onEnd(Runnable cleanup) {
+    cleanups.add(cleanup);
   }
 
   public ClusterState state() {

@@ -5,6 +5,7 @@ import io.lumeo.cluster.master.MasterStateMachine;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ClusterMetadataCommandCodec;
 import io.lumeo.cluster.metadata.ClusterMetadataCommandResult;
+import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ReplicatedLog;
@@ -86,11 +87,18 @@ final class ProposalBatcher {
     int bytes = 0;
     while (!queue.isEmpty()
         && batch.size() < MAX_COMMANDS
+        && (batch.isEmpty() || mayFollow(batch.getLast(), queue.element()))
         && bytes + queue.element().bytes() <= MAX_BYTES) {
       bytes += queue.element().bytes();
       batch.add(queue.remove());
     }
     return batch;
+  }
+
+  /// The loop runs while a command uses the store. It must not see the effect of any other command
+  /// before its proposer has the result, so those come last.
+  private static boolean mayFollow(Proposal first, Proposal second) {
+    return ClusterState.usesStore(first.command()) || !ClusterState.usesStore(second.command());
   }
 
   private void finish(List<Proposal> batch, ClusterMetadataCommandResult outcome) {

@@ -1,7 +1,6 @@
 package io.lumeo.cluster.master.restore;
 
 import static java.util.Objects.requireNonNull;
-import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.lumeo.cluster.master.leader.ClusterFutures;
 import io.lumeo.cluster.master.leader.LeaderTermContext;
@@ -14,13 +13,13 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
 import io.lumeo.problem.Problem;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
@@ -30,13 +29,11 @@ import java.util.stream.Stream;
 /// renews the hold.
 public final class BackupRequestHandler {
   private static final Logger LOG = System.getLogger(BackupRequestHandler.class.getName());
-  private static final int PART_BYTES = 256 << 10;
+
   private static final int MAX_IMAGES = 2;
 
   /// A backup is aborted after its client has been inactive for this long.
   private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(2);
-
-  private record CachedSnapshot(MemorySegment bytes, long savedNanos) {}
 
   private final LeaderTermContext term;
   private final ClusterState state;
@@ -44,7 +41,7 @@ public final class BackupRequestHandler {
   private final OrphanExtentTracker orphanTracker;
 
   /// Keyed by backup id, oldest first.
-  private final LinkedHashMap<String, CachedSnapshot> images = new LinkedHashMap<>();
+  private final LinkedHashMap<String, BackupImageStream> images = new LinkedHashMap<>();
 
   private long heldNanos;
 
@@ -58,6 +55,7 @@ public final class BackupRequestHandler {
     this.orphanTracker = orphanTracker;
     heldNanos = term.nanos();
     term.schedulePeriodic(term.timings().scan(), this::expire);
+    term.onEnd(() -> List.copyOf(images.keySet()).forEach(this::release));
   }
 
   public CompletableFuture<? extends Record> handle(ClusterAdminRequest.BackupRequest<?> request) {
@@ -115,36 +113,34 @@ public final class BackupRequestHandler {
 
   /// A retried request must not replace a snapshot that the client has started to read.
   private Ack save(String id) {
-    var bytes = new ByteArrayOutputStream();
-    try {
-      state.save(bytes);
-    } catch (IOException e) {
-      throw new AssertionError("in-memory write failed", e);
-    }
-    images.putIfAbsent(
-        id, new CachedSnapshot(MemorySegment.ofArray(bytes.toByteArray()), term.nanos()));
+    images.computeIfAbsent(
+        id, _ -> new BackupImageStream(term.loop(), term.log().betweenEntries(state::export)));
     if (images.size() > MAX_IMAGES) {
-      images.pollFirstEntry();
+      release(images.firstEntry().getKey());
     }
     return Ack.OK;
   }
 
   private CompletableFuture<ClusterAdminRequest.BackupPart> read(
       ClusterAdminRequest.Backup request) {
-    var image = images.get(request.id());
-    if (image == null || request.offset() < 0 || request.offset() > image.bytes().byteSize()) {
-      return backupExpired();
+    if (state.dataBackup().filter(request.id()::equals).isPresent()) {
+      heldNanos = term.nanos(); // a large image takes longer than the hold's timeout
     }
-    long totalBytes = image.bytes().byteSize();
-    var part =
-        image
-            .bytes()
-            .asSlice(request.offset(), Math.min(PART_BYTES, totalBytes - request.offset()));
-    return completedFuture(new ClusterAdminRequest.BackupPart(totalBytes, part));
+    return Optional.ofNullable(images.get(request.id()))
+        .flatMap(image -> image.read(request.offset()))
+        .orElseGet(BackupRequestHandler::backupExpired);
+  }
+
+  private void release(String id) {
+    term.runInBackground(requireNonNull(images.remove(id)).close());
   }
 
   private void expire() {
-    images.values().removeIf(image -> term.hasElapsed(IDLE_TIMEOUT, image.savedNanos()));
+    images.entrySet().stream()
+        .filter(image -> term.hasElapsed(IDLE_TIMEOUT, image.getValue().usedNanos()))
+        .map(Map.Entry::getKey)
+        .toList()
+        .forEach(this::release);
     var backup = state.dataBackup();
     if (backup.isPresent() && term.hasElapsed(IDLE_TIMEOUT, heldNanos)) {
       LOG.log(Level.WARNING, "aborting a data backup: its client stopped responding");

@@ -70,6 +70,7 @@ public final class RestoreLeaderRole implements LeaderRole {
   private final Set<String> excludedNodes = new TreeSet<>();
   private long lastArrivalNanos;
   private boolean loading;
+  private boolean hasFileRows;
   private @Nullable String lastFailure;
 
   /// @param backup null if this master was not given the backup that the others are restoring
@@ -201,6 +202,15 @@ public final class RestoreLeaderRole implements LeaderRole {
     if (!term.state().isLoading()) {
       // Marks the state, so that a leader without the backup does not begin an empty cluster.
       term.runInBackground(term.commit(new ClusterMetadataCommand.LoadState(0, "", false)));
+    } else if (backup != null && !loading && !hasFileRows) {
+      loading = true;
+      term.onComplete(
+          new FileRowLoader(term).load(backup),
+          _ -> {
+            hasFileRows = true;
+            loading = false;
+          },
+          this::onFailure);
     } else if (backup != null
         && !loading
         && waitReasons().isEmpty()
@@ -213,13 +223,14 @@ public final class RestoreLeaderRole implements LeaderRole {
                   Level.WARNING,
                   "the masters have been restored; see %s"
                       .formatted(RemedyAction.SHOW_RESTORE.of().command())),
-          failure -> {
-            LOG.log(
-                Level.WARNING, () -> "restore failed and will be retried: " + failure.getMessage());
-            lastFailure = failure.getMessage();
-            loading = false;
-          });
+          this::onFailure);
     }
+  }
+
+  private void onFailure(ClusterException failure) {
+    LOG.log(Level.WARNING, () -> "restore failed and will be retried: " + failure.getMessage());
+    lastFailure = failure.getMessage();
+    loading = false;
   }
 
   private CompletableFuture<byte[]> reconcile(MasterMetadataBackup from) {
@@ -231,7 +242,7 @@ public final class RestoreLeaderRole implements LeaderRole {
             .runBlocking(() -> {
               var reportSet = new ReplicaReportSet();
               all.forEach(it -> reportSet.add(it.status(), it.highest(), it.replicas()));
-              return from.reconcile(reportSet, randomOffset, now);
+              return from.reconcile(term.state().namespace(), reportSet, randomOffset, now);
             }));
   }
 

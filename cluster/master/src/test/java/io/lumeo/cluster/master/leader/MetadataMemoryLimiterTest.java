@@ -111,11 +111,11 @@ class MetadataMemoryLimiterTest {
     assertThat(master.failure(limiter.admit(open, master.term::commit))).isEqualTo(Code.NO_SPACE);
   }
 
-  /// Adds a volume, and then snapshots and files until one of each is refused.
+  /// Adds a volume, and then snapshots and uploads until one of each is refused.
   private void fill() {
     commit(create("large", 15_000));
     repeatUntilRefused(name -> change(snapshot(name)));
-    repeatUntilRefused(MetadataMemoryLimiterTest::put);
+    repeatUntilRefused(name -> change(new ClusterFileChange.BeginUpload(name, new TreeMap<>())));
   }
 
   private void repeatUntilRefused(Function<String, ClusterMetadataCommand> command) {

@@ -1,13 +1,10 @@
 package io.lumeo.cluster.metadata.codec;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.Objects.requireNonNull;
-
 import io.lumeo.cluster.metadata.files.FileMetadataTables;
 import io.lumeo.cluster.metadata.files.FileSegmentRow;
-import io.lumeo.cluster.metadata.files.FileSpanRow;
-import io.lumeo.cluster.metadata.files.FileVersionRow;
+import io.lumeo.cluster.metadata.files.FileSpanRef;
 import io.lumeo.cluster.metadata.files.MultipartUploadRow;
+import io.lumeo.cluster.metadata.files.ReplicaCountScan;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
@@ -17,15 +14,16 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
-import java.util.List;
 import java.util.function.Consumer;
 
 /// The snapshot codec for [FileMetadataTables], whose output follows that of
-/// [MasterStateSnapshotCodec]. It writes segments, spans, versions, pending uploads, multipart
-/// uploads, rules, properties and recent changes, each as a count followed by rows, using
-/// [RaftSnapshotFrameCodec]. Reference counts are recomputed on load.
+/// [MasterStateSnapshotCodec]. It writes segments, pending uploads, multipart uploads, totals,
+/// scans, rules, properties and recent changes, each as a count followed by rows, using
+/// [RaftSnapshotFrameCodec].
+///
+/// Release 0.1.0 had spans, versions and parts in place of the totals and scans. Reading its format
+/// migrates them to the store.
 final class FileTablesCodec {
 
   private FileTablesCodec() {}
@@ -35,8 +33,9 @@ final class FileTablesCodec {
   }
 
   /// Fills empty tables.
-  static void read(FileMetadataTables files, InputStream stream) throws IOException {
-    new TableReader(files, stream).run();
+  static void read(FileMetadataTables files, InputStream stream, boolean isLegacy)
+      throws IOException {
+    new TableReader(files, stream).run(isLegacy);
   }
 
   private static final class TableWriter {
@@ -50,14 +49,12 @@ final class FileTablesCodec {
 
     void run(FileMetadataTables files) throws IOException {
       writeRows(files.segments.values(), this::writeSegment);
-      for (var segment : files.segments.values()) {
-        writeRows(segment.spans, this::writeSpan);
-      }
-      writeRows(files.versions.values(), this::writeVersion);
+
       writeRows(
           files.pendingUploads.entrySet(),
-          each -> out.number(each.getKey()).list(each.getValue(), this::writeSpanRef));
-      writeRows(files.uploads.values(), this::writeUpload);
+          each -> out.number(each.getKey()).list(each.getValue(), ref -> ref.write(out)));
+      writeRows(files.uploads.values(), row -> out.json(row.upload).instant(row.activeAt));
+      writeTotalsAndScans(files);
       writeRows(files.rules.values(), out::json);
       writeRows(files.properties.entrySet(), each -> out.text(each.getKey()).text(each.getValue()));
       writeRows(
@@ -76,29 +73,22 @@ final class FileTablesCodec {
       if (row.sealedAt != null) {
         out.instant(row.sealedAt);
       }
+      out.number(row.spanCount).number(row.liveBytes);
     }
 
-    private void writeSpan(FileSpanRow row) {
-      out.number(row.offset).number(row.lengthBytes).number(row.checksums.length);
-      for (int checksum : row.checksums) {
-        out.number(Integer.toUnsignedLong(checksum));
-      }
-    }
-
-    private void writeVersion(FileVersionRow row) {
-      out.number(row.id).bytes(row.path.getBytes(UTF_8)).number(row.modifiedMillis);
-      out.bytes(row.packed).list(row.spans, this::writeSpanRef).flag(row.deleteMarker);
-      out.number(row.replacedMillis).flag(row.deleted);
-    }
-
-    private void writeUpload(MultipartUploadRow row) {
-      out.json(row.upload);
-      out.list(
-          row.parts.values(), each -> out.json(each.part()).list(each.spans(), this::writeSpanRef));
-    }
-
-    private void writeSpanRef(FileSpanRow row) {
-      out.number(row.segment.id).number(row.offset);
+    private void writeTotalsAndScans(FileMetadataTables files) throws IOException {
+      out.number(files.fileCount).number(files.fileBytes).number(files.versionCount);
+      out.number(files.namespaceBytes).flag(files.isLimitLifted);
+      writeRows(
+          files.expiryScans.entrySet(), each -> out.text(each.getKey()).text(each.getValue()));
+      var scan = files.replicaCountScan;
+      out.texts(scan.prefixes).number(scan.afterId);
+      writeRows(
+          scan.bySegment.entrySet(),
+          each ->
+              out.number(each.getKey())
+                  .number(each.getValue().wanted())
+                  .number(each.getValue().needed()));
     }
   }
 
@@ -113,22 +103,58 @@ final class FileTablesCodec {
       this.stream = stream;
     }
 
-    /// Holds an extra reference to each span until all rows have been read.
-    void run() throws IOException {
+    void run(boolean isLegacy) throws IOException {
       in.resume(frames.read(stream));
-      readRows(this::readSegment);
-      for (var segment : List.copyOf(files.segments.values())) {
-        readRows(() -> readSpan(segment));
+      if (isLegacy) {
+        migrate();
+      } else {
+        readFiles();
       }
-      readRows(this::readVersion);
-      readRows(this::readPendingUpload);
-      readRows(this::readUpload);
       readRows(this::readRule);
       readRows(() -> files.setProperty(in.text(), in.text()));
       readRows(() -> files.recentChanges.put(in.number(), in.number()));
-      for (var segment : List.copyOf(files.segments.values())) {
-        files.release(List.copyOf(segment.spans));
+    }
+
+    private void readFiles() throws IOException {
+      readRows(() -> {
+        var row = readSegment();
+        row.spanCount = in.integer();
+        row.liveBytes = in.integer();
+        files.liveBytes += row.liveBytes;
+        files.index(row);
+      });
+      readRows(() ->
+          files.pendingUploads.put(
+              in.number(), new ArrayList<>(in.list(() -> FileSpanRef.read(in)))));
+      readRows(() -> {
+        var row = new MultipartUploadRow(in.json(MultipartUpload.class));
+        row.activeAt = in.instant();
+        files.add(row);
+      });
+      files.fileCount = in.number();
+      files.fileBytes = in.number();
+      files.versionCount = in.number();
+      files.namespaceBytes = in.number();
+      files.isLimitLifted = in.flag();
+      readRows(() -> files.expiryScans.put(in.text(), in.text()));
+      var scan = files.replicaCountScan;
+      scan.prefixes.addAll(in.texts());
+      scan.afterId = in.number();
+      readRows(() ->
+          scan.bySegment.put(in.number(), new ReplicaCountScan.Demand(in.integer(), in.integer())));
+    }
+
+    private void migrate() throws IOException {
+      files.store.clear();
+      var legacy = new LegacyFileRowReader(files, in);
+      readRows(() -> files.index(readSegment()));
+      for (long segment : files.segments.keySet()) {
+        readRows(() -> legacy.readSpan(segment));
       }
+      readRows(legacy::readVersion);
+      readRows(legacy::readPendingUpload);
+      readRows(legacy::readUpload);
+      files.onRulesChanged(""); // they follow the versions
     }
 
     private void readRows(Runnable read) throws IOException {
@@ -140,55 +166,16 @@ final class FileTablesCodec {
       }
     }
 
-    private void readSegment() {
+    private FileSegmentRow readSegment() {
       var row = new FileSegmentRow(in.number(), in.json(RedundancyPolicy.class), in.instant());
       row.endBytes = in.integer();
       row.sealedAt = in.flag() ? in.instant() : null;
-      files.index(row);
-    }
-
-    private void readSpan(FileSegmentRow segment) {
-      var row = new FileSpanRow(segment, in.integer(), in.integer(), new int[in.count()]);
-      Arrays.setAll(row.checksums, _ -> (int) in.number());
-      files.retain(List.of(row));
-    }
-
-    private void readVersion() {
-      long id = in.number();
-      var path = new String(in.bytes(), UTF_8);
-      var row = new FileVersionRow(id, path, in.number(), in.bytes(), readSpanRefs(), in.flag());
-      row.replacedMillis = in.number();
-      row.deleted = in.flag();
-      files.push(row);
-    }
-
-    private void readPendingUpload() {
-      long id = in.number();
-      var spans = new ArrayList<>(readSpanRefs());
-      files.pendingUploads.put(id, spans);
-      files.retain(spans);
-    }
-
-    private void readUpload() {
-      var row = new MultipartUploadRow(in.json(MultipartUpload.class));
-      files.add(row);
-      in.list(() ->
-              new MultipartUploadRow.PartRow(in.json(MultipartUpload.Part.class), readSpanRefs()))
-          .forEach(part -> files.add(row, part));
+      return row;
     }
 
     private void readRule() {
       var rule = in.json(DirectoryStorageRule.class);
       files.rules.put(rule.prefix(), rule);
-    }
-
-    private List<FileSpanRow> readSpanRefs() {
-      return in.list(() -> {
-        var segment = files.segments.get(in.number());
-        var span = segment == null ? null : segment.spanAt(in.integer());
-        BinaryDecoder.require(span != null, "reference to an unknown span");
-        return requireNonNull(span);
-      });
     }
   }
 }

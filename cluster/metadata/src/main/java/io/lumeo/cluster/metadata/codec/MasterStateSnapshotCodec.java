@@ -7,6 +7,7 @@ import io.lumeo.cluster.metadata.LeaseHolder;
 import io.lumeo.cluster.metadata.MetadataLimits;
 import io.lumeo.cluster.metadata.SpaceAccountingProfile;
 import io.lumeo.cluster.metadata.VolumeMetadata;
+import io.lumeo.cluster.metadata.kv.KeyValueStore;
 import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
 import io.lumeo.cluster.metadata.tables.DatanodeRow;
@@ -32,17 +33,16 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/// The codec for snapshots of the masters' state. A header is followed by datanodes, extents,
+/// The codec for the heap's part of the masters' state. A header is followed by datanodes, extents,
 /// volumes, leases, tokens, enrolled peers, recent changes and stale lineages, each as a count
 /// followed by rows. It uses [RaftSnapshotFrameCodec], and never splits a row across frames.
 /// Indexes and reference counts are recomputed on load.
 public final class MasterStateSnapshotCodec {
   private static final String MAGIC = "lumeofs-state";
-  private static final int FORMAT = 2;
+  private static final int FORMAT = 4;
 
-  /// The same layout, but with Object Lock, lifecycle rules or changed replica counts. A master of
-  /// protocol 1.1 would ignore them, so it must not load such a snapshot.
-  private static final int EXTENDED_FORMAT = 3;
+  /// The format of release 0.1.0, which includes the files.
+  private static final int LEGACY_FORMAT = 2;
 
   private MasterStateSnapshotCodec() {}
 
@@ -54,23 +54,16 @@ public final class MasterStateSnapshotCodec {
     FileTablesCodec.write(tables.files, stream);
   }
 
-  /// Reads a snapshot.
+  /// Reads a snapshot. One of release 0.1.0 replaces the content of the store.
   ///
   /// @throws ClusterException `DAMAGED` if it is corrupt, `INVALID` if it has a different format or
   ///   geometry
   /// @throws IOException if the stream cannot be read
-  public static ClusterMetadataTables read(ExtentGeometry geometry, InputStream stream)
-      throws IOException {
-    return read(geometry, MetadataLimits.STANDARD, stream);
-  }
-
-  /// Like [#read(ExtentGeometry, InputStream)], with other limits for later commands.
-  ///
-  /// @throws IOException if the snapshot cannot be read
   public static ClusterMetadataTables read(
-      ExtentGeometry geometry, MetadataLimits limits, InputStream stream) throws IOException {
+      ExtentGeometry geometry, MetadataLimits limits, KeyValueStore store, InputStream stream)
+      throws IOException {
     try {
-      return new TableReader(new ClusterMetadataTables(geometry, limits), stream).run();
+      return new TableReader(new ClusterMetadataTables(geometry, limits, store), stream).run();
     } catch (IllegalArgumentException e) {
       throw RaftSnapshotFrameCodec.damaged(String.valueOf(e.getMessage()));
     }
@@ -90,11 +83,7 @@ public final class MasterStateSnapshotCodec {
     }
 
     void run() throws IOException {
-      out.text(MAGIC)
-          .number(
-              tables.files.hasBucketConfigs() || hasChangedReplicaCounts()
-                  ? EXTENDED_FORMAT
-                  : FORMAT);
+      out.text(MAGIC).number(FORMAT);
       out.number(tables.geometry.blockBytes()).number(tables.geometry.extentBlocks());
       out.number(tables.commandIndex).number(tables.lastPid).constant(tables.profile);
       out.flag(tables.repair.rebalancing()).number(tables.repair.bytesPerSecond());
@@ -109,16 +98,8 @@ public final class MasterStateSnapshotCodec {
           tables.recentChanges.entrySet(), each -> out.text(each.getKey()).number(each.getValue()));
       writeRows(tables.staleLineages, this::writeLineage);
       BackupLogEntryCodec.write(out, tables);
+      out.number(tables.backups.loadAttempt);
       frames.write(stream, out.drain());
-    }
-
-    private boolean hasChangedReplicaCounts() {
-      return tables.volumes.values().stream()
-              .anyMatch(row -> row.volume.options().replicas() != row.lineage.initialReplicas)
-          || tables.files.rules.values().stream()
-              .anyMatch(it -> it.redundancy().minReplicas() != null)
-          || tables.files.segments.values().stream()
-              .anyMatch(it -> it.redundancy.minReplicas() != null);
     }
 
     private <T> void writeRows(Collection<T> rows, Consumer<T> write) throws IOException {
@@ -222,8 +203,9 @@ public final class MasterStateSnapshotCodec {
       readRows(() -> tables.recentChanges.put(in.text(), in.number()));
       readRows(() -> tables.staleLineages.add(readLineage()));
       BackupLogEntryCodec.read(in, tables);
+      tables.backups.loadAttempt = tables.isMigrated ? 0 : in.number();
       tables.extents.all().forEach(extent -> tables.accounting.account(extent, 1));
-      FileTablesCodec.read(tables.files, stream);
+      FileTablesCodec.read(tables.files, stream, tables.isMigrated);
       tables.accounting.stripes.refresh();
       return tables;
     }
@@ -231,13 +213,14 @@ public final class MasterStateSnapshotCodec {
     private void readHeader() throws ClusterException {
       BinaryDecoder.require(in.text().equals(MAGIC), "bad magic number");
       int format = in.integer();
-      if (format != FORMAT && format != EXTENDED_FORMAT) {
+      if (format != FORMAT && format != LEGACY_FORMAT) {
         throw new ClusterException(
             Code.INVALID,
             ("the master's metadata snapshot has format %d, but this release supports"
                     + " format %d; upgrade Lumeo")
-                .formatted(format, EXTENDED_FORMAT));
+                .formatted(format, FORMAT));
       }
+      tables.isMigrated = format == LEGACY_FORMAT;
       var geometry = new ExtentGeometry(in.integer(), in.integer());
       if (!geometry.equals(tables.geometry)) {
         throw new ClusterException(

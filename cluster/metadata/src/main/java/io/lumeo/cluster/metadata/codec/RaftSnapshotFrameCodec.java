@@ -15,12 +15,18 @@ import java.util.zip.CRC32C;
 /// A codec for checksummed frames. Each frame has a length, a payload, and a running CRC32C over
 /// all frames so far, which also detects missing or reordered frames. A frame is verified before it
 /// is decoded.
-final class RaftSnapshotFrameCodec {
+public final class RaftSnapshotFrameCodec {
   private static final int FRAME_BYTES = 64 << 10;
 
   private final CRC32C crc = new CRC32C();
 
-  void write(OutputStream out, byte[] frame) throws IOException {
+  /// Starts a sequence of frames.
+  public RaftSnapshotFrameCodec() {}
+
+  /// Writes a frame.
+  ///
+  /// @throws IOException if the stream cannot be written
+  public void write(OutputStream out, byte[] frame) throws IOException {
     var length = bytesOf(frame.length);
     crc.update(length);
     crc.update(frame);
@@ -42,8 +48,10 @@ final class RaftSnapshotFrameCodec {
     }
   }
 
-  /// Reads a frame. Fails with `DAMAGED` if it is corrupt.
-  byte[] read(InputStream in) throws IOException {
+  /// Reads a frame.
+  ///
+  /// @throws ClusterException `DAMAGED` if it is corrupt
+  public byte[] read(InputStream in) throws IOException {
     var length = readFully(in, Integer.BYTES);
     var frame = readFully(in, ByteBuffer.wrap(length).getInt());
     crc.update(length);
@@ -54,7 +62,7 @@ final class RaftSnapshotFrameCodec {
     return frame;
   }
 
-  static ClusterException damaged(String reason) {
+  public static ClusterException damaged(String reason) {
     return new ClusterException(
         Code.DAMAGED,
         "the master's metadata snapshot is damaged: "

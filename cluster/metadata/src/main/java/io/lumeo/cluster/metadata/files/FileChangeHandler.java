@@ -1,11 +1,10 @@
 package io.lumeo.cluster.metadata.files;
 
-import static java.util.Objects.requireNonNull;
-
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.LoopCaller;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
@@ -17,13 +16,17 @@ import io.lumeo.problem.RemedyAction;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BinaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// Validates and applies [ClusterFileChange]s. A rejected change has no effect.
+///
+/// A change that [uses the store][#usesStore] runs off the event loop, and any other on it.
 public final class FileChangeHandler {
   /// Covers several seconds of changes at peak rate, which is as long as a client retries.
   private static final int MAX_RECENT_CHANGES = 1 << 16;
@@ -35,13 +38,22 @@ public final class FileChangeHandler {
   private final FileMetadataTables files;
   private final FileSegmentChangeHandler segments;
   private final ObjectLockPolicy locks;
+  private final LoopCaller loop;
+  private final FileNamespaceReader reader;
+  private final FileNamespaceWriter writer;
+  private final FileMaintenanceHandler maintenance;
   private final long limitBytes;
   private final Instant at;
 
   /// The id of the object that the change creates.
   private final long id;
 
-  private FileChangeHandler(ClusterMetadataTables tables, Instant at) {
+  private FileChangeHandler(
+      ClusterMetadataTables tables, Instant at, LoopCaller loop, FileNamespaceWriter writer) {
+    this.loop = loop;
+    this.reader = new FileNamespaceReader(tables.files.store);
+    this.writer = writer;
+    this.maintenance = new FileMaintenanceHandler(tables, loop, writer);
     this.files = tables.files;
     this.segments = new FileSegmentChangeHandler(tables, at);
     this.locks = new ObjectLockPolicy(files, at);
@@ -50,24 +62,47 @@ public final class FileChangeHandler {
     this.id = tables.nextCommandIndex();
   }
 
+  /// Whether a change reads or writes the key-value store.
+  public static boolean usesStore(ClusterFileChange change) {
+    return switch (change) {
+      case ClusterFileChange.BeginUpload _,
+          ClusterFileChange.SetRule _,
+          ClusterFileChange.RemoveRule _,
+          ClusterFileChange.EnableVersioning _,
+          ClusterFileChange.SetProperty _,
+          ClusterFileChange.ConfigureObjectLock _,
+          ClusterFileChange.ConfigureLifecycle _,
+          ClusterFileChange.CreateSegment _,
+          ClusterFileChange.SealSegment _,
+          ClusterFileChange.DropSegment _ ->
+          false;
+      default -> true;
+    };
+  }
+
   /// Applies a change and returns the id for its reply.
   ///
   /// @throws ClusterException if the change is invalid, a precondition fails or a limit is reached
   public static long commit(
-      ClusterMetadataTables tables, ClusterMetadataCommand.ChangeFiles command)
+      ClusterMetadataTables tables,
+      ClusterMetadataCommand.ChangeFiles command,
+      LoopCaller loop,
+      FileNamespaceWriter writer)
       throws ClusterException {
     var recent = tables.files.recentChanges;
     var earlier = recent.get(command.id());
     if (earlier != null) {
       return earlier;
     }
-    long result = new FileChangeHandler(tables, command.at()).apply(command.change());
-    if (command.id() != 0) {
-      recent.put(command.id(), result);
-    }
-    if (recent.size() > MAX_RECENT_CHANGES) {
-      recent.pollFirstEntry();
-    }
+    long result = new FileChangeHandler(tables, command.at(), loop, writer).apply(command.change());
+    writer.onHeap(() -> {
+      if (command.id() != 0) {
+        recent.put(command.id(), result);
+      }
+      if (recent.size() > MAX_RECENT_CHANGES) {
+        recent.pollFirstEntry();
+      }
+    });
     return result;
   }
 
@@ -84,18 +119,13 @@ public final class FileChangeHandler {
       case ClusterFileChange.Put c -> put(c);
       case ClusterFileChange.Copy c -> copy(c);
       case ClusterFileChange.Purge c -> purge(c.version(), false);
-      case ClusterFileChange.ExpireVersions c -> expire(c.after());
+      case ClusterFileChange.ExpireVersions c -> maintenance.expirePage(c.after(), at);
       case ClusterFileChange.BeginUpload c -> beginUpload(c);
       case ClusterFileChange.PutPart c -> putPart(c);
       case ClusterFileChange.CompleteUpload c -> completeUpload(c);
       case ClusterFileChange.AbortUpload c -> abortUpload(c);
       case ClusterFileChange.SetRule c -> setRule(c.rule());
-      case ClusterFileChange.SetRuleReplicas c -> {
-        setRule(c.rule());
-        if (c.existingFiles()) {
-          segments.applyReplicaCount(c.rule());
-        }
-      }
+      case ClusterFileChange.SetRuleReplicas c -> setRuleReplicas(c);
       case ClusterFileChange.RemoveRule c -> removeRule(c.prefix());
       case ClusterFileChange.EnableVersioning c -> enableVersioning(directory(c.bucket()));
       case ClusterFileChange.EndVersioning c -> endVersioning(c.bucket());
@@ -109,7 +139,7 @@ public final class FileChangeHandler {
       case ClusterFileChange.ExpireObject c -> expireObject(c.path());
       case ClusterFileChange.CreateSegment c -> segments.create(c.redundancy());
       case ClusterFileChange.SealSegment c -> segments.seal(c.segment());
-      case ClusterFileChange.MoveSpan c -> segments.move(c);
+      case ClusterFileChange.MoveSpan c -> segments.move(c, loop, writer);
       case ClusterFileChange.DropSegment c -> segments.drop(c.segment());
     }
     return id;
@@ -120,21 +150,22 @@ public final class FileChangeHandler {
   private void append(ClusterFileChange.AppendSpan change) throws ClusterException {
     requireMemory();
     var pendingUpload = pendingSpans(change.pendingUpload(), change.index());
-    var span = segments.validateSpan(change.written());
-    files.retain(List.of(span));
-    span.segment.writtenAt = at;
-    pendingUpload.add(span);
-    files.pendingUploads.put(change.pendingUpload(), pendingUpload);
+    var span = segments.validateSpan(change.written(), loop);
+    var ref = writer.stage(id, span);
+    writer.retain(ref);
+    writer.touch(span, at);
+    writer.onHeap(() -> {
+      pendingUpload.add(ref);
+      files.pendingUploads.put(change.pendingUpload(), pendingUpload);
+    });
   }
 
   private void discard(long pendingUpload) {
-    var spans = files.pendingUploads.remove(pendingUpload);
-    if (spans != null) {
-      files.release(spans);
-    }
+    files.pendingUploads.getOrDefault(pendingUpload, List.of()).forEach(writer::release);
+    writer.onHeap(() -> files.pendingUploads.remove(pendingUpload));
   }
 
-  private List<FileSpanRow> pendingSpans(long pendingUpload, int spans) throws ClusterException {
+  private List<FileSpanRef> pendingSpans(long pendingUpload, int spans) throws ClusterException {
     var found = files.pendingUploads.getOrDefault(pendingUpload, new ArrayList<>());
     if (found.size() != spans) {
       throw new ClusterException(
@@ -145,20 +176,20 @@ public final class FileChangeHandler {
     return found;
   }
 
-  private List<FileSpanRow> spans(ClusterFileChange.UploadContent content) throws ClusterException {
+  private List<FileSpanRef> spans(ClusterFileChange.UploadContent content) throws ClusterException {
     var spans = new ArrayList<>(pendingSpans(content.pendingUpload(), content.pendingSpans()));
     var last = content.last();
     if (last != null) {
-      spans.add(segments.validateSpan(last));
+      spans.add(writer.stage(id, segments.validateSpan(last, loop)));
     }
     return spans;
   }
 
   /// Must be called after the spans are referenced by their new owner.
-  private void releaseContent(ClusterFileChange.UploadContent content, List<FileSpanRow> spans) {
+  private void releaseContent(ClusterFileChange.UploadContent content, List<FileSpanRef> spans) {
     discard(content.pendingUpload());
     if (!spans.isEmpty()) {
-      spans.getLast().segment.writtenAt = at;
+      writer.touch(reader.span(spans.getLast().id()), at);
     }
   }
 
@@ -175,18 +206,18 @@ public final class FileChangeHandler {
     var source = version(change.source());
     var given = change.metadata();
     var metadata = given == null ? source.metadata() : ClusterFilePaths.validate(given);
-    if (locks.isEnabled(source.path) && !locks.isEnabled(change.path())) {
+    if (locks.isEnabled(source.path()) && !locks.isEnabled(change.path())) {
       metadata = S3ObjectMetadata.withoutLock(metadata);
     }
-    publish(change.path(), change.precondition(), source.etag(), metadata, source.spans);
+    publish(
+        change.path(), change.precondition(), source.etag(), metadata, reader.spans(source.id()));
   }
 
   private FileVersionRow version(long version) throws ClusterException {
-    var row = files.versions.get(version);
-    if (row == null || row.deleteMarker) {
-      throw FileVersion.notFound(version);
-    }
-    return row;
+    return reader
+        .version(version)
+        .filter(row -> !row.deleteMarker())
+        .orElseThrow(() -> FileVersion.notFound(version));
   }
 
   private void publish(
@@ -194,87 +225,85 @@ public final class FileChangeHandler {
       FilePrecondition precondition,
       String etag,
       SortedMap<String, String> metadata,
-      List<FileSpanRow> spans)
+      List<FileSpanRef> spans)
       throws ClusterException {
     requireMemory();
     checkPrecondition(precondition, ClusterFilePaths.validate(path));
     var packed = FileVersionRow.pack(etag, locks.withDefaultRetention(path, metadata));
-    var row = new FileVersionRow(id, path, at.toEpochMilli(), packed, spans, false);
-    replace(row, files.rule(path).keepVersions());
+    var row = FileVersionRow.of(id, path, at.toEpochMilli(), packed, spans, false);
+    replace(row, spans, files.rule(path).keepVersions());
   }
 
   private long delete(ClusterFileChange.Delete change) throws ClusterException {
     var path = ClusterFilePaths.validate(change.path());
     checkPrecondition(change.precondition(), path);
     var rule = files.rule(path);
-    var row = files.current.get(path);
+    var row = reader.current(path).orElse(null);
     var keep = rule.keepDeleted();
     if (row == null && rule.keepVersions().isZero()) {
       return 0;
     }
     if (row == null) {
       requireMemory();
-    } else if (keep.isZero() && !files.history.containsKey(path) && !locks.isEnabled(path)) {
-      files.remove(row);
+    } else if (keep.isZero()
+        && reader.history(path).findAny().isEmpty()
+        && !locks.isEnabled(path)) {
+      writer.remove(row.id());
       return 0;
     }
-    replace(FileVersionRow.deleteMarker(id, path, at.toEpochMilli()), keep);
+    replace(FileVersionRow.deleteMarker(id, path, at.toEpochMilli()), List.of(), keep);
     return id;
   }
 
-  private void replace(FileVersionRow row, Duration keepReplaced) {
-    var replaced = files.latest(row.path);
-    files.push(row);
-    if (replaced != null) {
-      replaced.replacedMillis = row.modifiedMillis;
-      replaced.deleted = row.deleteMarker;
-      // Under Object Lock, removal is left to expiry, which does not trust a clock that has jumped.
-      if (keepReplaced.isZero() && !replaced.deleteMarker && !locks.isEnabled(replaced.path)) {
-        files.remove(replaced);
-      }
+  private void replace(FileVersionRow row, List<FileSpanRef> spans, Duration keepReplaced) {
+    var replaced = reader.latest(row.path());
+    // Under Object Lock, removal is left to expiry, which does not trust a clock that has jumped.
+    if (replaced.isPresent()
+        && keepReplaced.isZero()
+        && !replaced.get().deleteMarker()
+        && !locks.isEnabled(row.path())) {
+      writer.overwrite(replaced.get(), row, spans);
+    } else {
+      writer.push(
+          row,
+          spans,
+          replaced.map(old -> old.replacedAt(row.modifiedMillis(), row.deleteMarker())));
     }
   }
 
   private void purge(long version, boolean bypassGovernance) throws ClusterException {
-    var row = files.versions.get(version);
+    var row = reader.version(version).orElse(null);
     if (row != null) {
       locks.requireRemovable(row, bypassGovernance);
-      files.remove(row);
+      writer.remove(version);
     }
   }
 
   private long restore(String path) throws ClusterException {
-    var row = files.trashed(path);
+    var row = reader.trashed(path).orElse(null);
     if (row == null) {
-      throw files.current.containsKey(path)
+      throw reader.current(path).isPresent()
           ? new ClusterException(Code.ALREADY_EXISTS, "file %s is not deleted".formatted(path))
           : new ClusterException(
               Code.NOT_FOUND, "file %s is not in the trash; it may have expired".formatted(path));
     }
-    while (!files.current.containsKey(path)) {
-      files.remove(requireNonNull(files.latest(path)));
+    while (reader.current(path).isEmpty()) {
+      writer.remove(reader.latest(path).orElseThrow().id());
     }
-    return row.id;
-  }
-
-  private void expire(String after) {
-    var retention = new FileVersionRetention(files, at);
-    for (var path : retention.page(after)) {
-      retention.expired(path).forEach(files::remove);
-    }
+    return row.id();
   }
 
   private void checkPrecondition(FilePrecondition precondition, String path)
       throws ClusterException {
-    var row = files.current.get(path);
     switch (precondition) {
       case FilePrecondition.None _ -> {}
       case FilePrecondition.Absent _ -> {
-        if (row != null) {
+        if (reader.current(path).isPresent()) {
           throw new ClusterException(Code.STALE, "file %s already exists".formatted(path));
         }
       }
       case FilePrecondition.HasEtag(var etag) -> {
+        var row = reader.current(path).orElse(null);
         if (row == null) {
           throw new ClusterException(Code.NOT_FOUND, "file " + path + " does not exist");
         }
@@ -313,28 +342,28 @@ public final class FileChangeHandler {
         new MultipartUpload.Part(
             change.number(),
             id,
-            FileSpanRow.totalBytes(spans),
+            FileSpanRef.totalBytes(spans),
             change.content().etag(),
             change.checksum(),
             at);
-    files.add(row, new MultipartUploadRow.PartRow(part, List.copyOf(spans)));
+    writer.putPart(row, part, spans);
     releaseContent(change.content(), spans);
   }
 
   private void completeUpload(ClusterFileChange.CompleteUpload change) throws ClusterException {
     var row = upload(change.upload());
-    var spans = new ArrayList<FileSpanRow>();
+    var spans = new ArrayList<FileSpanRef>();
     int previous = 0;
     long partIdTotal = 0;
     for (int number : change.numbers()) {
-      var part = row.parts.get(number);
+      var part = reader.part(change.upload(), number).orElse(null);
       if (part == null || number <= previous) {
         throw invalid(
             "part %d is missing or out of order; list uploaded parts in ascending order"
                 .formatted(number));
       }
-      partIdTotal += part.part().id();
-      spans.addAll(part.spans());
+      partIdTotal += part.id();
+      spans.addAll(reader.spans(part.id()));
       previous = number;
     }
     if (partIdTotal != change.partIdTotal()) {
@@ -348,13 +377,18 @@ public final class FileChangeHandler {
         change.etag(),
         ClusterFilePaths.validate(metadata),
         spans);
-    files.remove(row);
+    writer.removeUpload(row);
   }
 
   private void abortUpload(ClusterFileChange.AbortUpload change) throws ClusterException {
     var row = upload(change.upload());
-    if (!change.ifIdle() || new FileVersionRetention(files, at).isAbandoned(row)) {
-      files.remove(row);
+    var activeAt =
+        reader
+            .parts(change.upload(), 0)
+            .map(MultipartUpload.Part::modifiedAt)
+            .reduce(row.upload.begunAt(), BinaryOperator.maxBy(Comparator.naturalOrder()));
+    if (!change.ifIdle() || new FileVersionRetention(files).isAbandoned(row.upload, activeAt, at)) {
+      writer.removeUpload(row);
     }
   }
 
@@ -390,12 +424,23 @@ public final class FileChangeHandler {
               .formatted(MAX_RULES));
     }
     files.rules.put(rule.prefix(), rule);
+    files.onRulesChanged(rule.prefix());
+  }
+
+  /// A small cluster is done at once. In a large one, the leader continues the scan.
+  private void setRuleReplicas(ClusterFileChange.SetRuleReplicas change) throws ClusterException {
+    loop.run(() -> setRule(change.rule()));
+    if (change.existingFiles()) {
+      loop.run(() -> files.replicaCountScan.prefixes.add(change.rule().prefix()));
+      maintenance.advanceReplicaCountScan(at);
+    }
   }
 
   private void removeRule(String prefix) throws ClusterException {
     requireNoObjectLock(prefix);
     files.rules.remove(prefix);
     files.rules.putIfAbsent("", DirectoryStorageRule.DEFAULT);
+    files.onRulesChanged(prefix);
   }
 
   private void enableVersioning(String directory) throws ClusterException {
@@ -407,10 +452,12 @@ public final class FileChangeHandler {
 
   private void endVersioning(String bucket) throws ClusterException {
     var directory = directory(bucket);
-    files.setProperty(S3PropertyKeys.LIFECYCLE + bucket, null);
-    if (!files.hasVersions(directory)) {
-      files.setProperty(S3PropertyKeys.OBJECT_LOCK + bucket, null);
-      files.rules.remove(directory, versioned(directory, files.rule("")));
+    writer.onHeap(() -> files.setProperty(S3PropertyKeys.LIFECYCLE + bucket, null));
+    if (!reader.hasVersions(directory)) {
+      writer.onHeap(() -> {
+        files.setProperty(S3PropertyKeys.OBJECT_LOCK + bucket, null);
+        files.rules.remove(directory, versioned(directory, files.rule("")));
+      });
     }
   }
 
@@ -498,13 +545,13 @@ public final class FileChangeHandler {
   private void setRetention(ClusterFileChange.SetRetention change) throws ClusterException {
     var row = version(change.version());
     locks.requireRetentionChange(row, change.retention(), change.bypassGovernance());
-    files.setMetadata(row, S3ObjectMetadata.withRetention(row.metadata(), change.retention()));
+    writer.setMetadata(row, S3ObjectMetadata.withRetention(row.metadata(), change.retention()));
   }
 
   private void setLegalHold(ClusterFileChange.SetLegalHold change) throws ClusterException {
     var row = version(change.version());
     locks.requireEnabled(row);
-    files.setMetadata(row, S3ObjectMetadata.withLegalHold(row.metadata(), change.on()));
+    writer.setMetadata(row, S3ObjectMetadata.withLegalHold(row.metadata(), change.on()));
   }
 
   private void setTags(ClusterFileChange.SetObjectTags change) throws ClusterException {
@@ -514,7 +561,7 @@ public final class FileChangeHandler {
       requireMemory();
       ClusterFilePaths.validate(metadata);
     }
-    files.setMetadata(row, metadata);
+    writer.setMetadata(row, metadata);
   }
 
   private void configureLifecycle(ClusterFileChange.ConfigureLifecycle change)
@@ -525,20 +572,25 @@ public final class FileChangeHandler {
       requireSpace(key, files.properties.get(key), value);
     }
     files.setProperty(key, value);
+    files.onRulesChanged(directory(change.bucket()));
   }
 
   private void expireObject(String path) throws ClusterException {
-    if (new FileVersionRetention(files, at).hasCurrentExpired(path)) {
+    var retention = new FileVersionRetention(files);
+    if (reader
+        .current(path)
+        .filter(row -> retention.currentDue(row) <= at.toEpochMilli())
+        .isPresent()) {
       delete(new ClusterFileChange.Delete(path, FilePrecondition.NONE));
     }
   }
 
   private void requireMemory() throws ClusterException {
-    if (files.memoryBytes >= limitBytes) {
+    if (!files.isLimitLifted && files.memoryBytes + files.namespaceBytes >= limitBytes) {
       throw new ClusterException(
           Code.NO_SPACE,
           "the masters have reached their memory limit with %d file versions"
-              .formatted(files.versions.size()),
+              .formatted(files.versionCount),
           RemedyAction.DELETE_FILES
               .of()
               .withInstruction("permanently delete some files with '{command}'"));

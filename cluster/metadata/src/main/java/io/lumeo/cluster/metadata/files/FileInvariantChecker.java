@@ -2,56 +2,136 @@ package io.lumeo.cluster.metadata.files;
 
 import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 
-/// Checks the invariants of file metadata, chiefly that each segment contains exactly the
-/// referenced spans.
+/// Checks that the tables in the store agree with each other and with the heap, chiefly that each
+/// segment contains exactly the referenced spans. It reads everything, and is meant for tests.
 public final class FileInvariantChecker {
-  private FileInvariantChecker() {}
+  private final FileMetadataTables files;
+  private final FileNamespaceReader reader;
+  private final List<String> found = new ArrayList<>();
+  private final Map<Long, Long> refCounts = new TreeMap<>();
 
-  public static List<String> violations(ClusterMetadataTables tables) {
-    var files = tables.files;
-    var found = new ArrayList<String>();
-    var refCounts = countReferences(files);
-    for (var segment : files.segments.values()) {
-      int end = 0;
-      for (var span : segment.spans) {
-        if (span.offset < end || !Objects.equals(refCounts.remove(span), span.refCount)) {
-          found.add(span.view() + " overlaps another span or has a wrong reference count");
-        }
-        end = span.end();
-      }
-      if (end > segment.endBytes || segment.liveBytes != FileSpanRow.totalBytes(segment.spans)) {
-        found.add("segment " + segment.id + " has a wrong byte count");
-      }
-      var volume = tables.volumes.get(segment.volume());
-      if (volume == null || volume.volume.snapshot() != (segment.sealedAt != null)) {
-        found.add(
-            "segment "
-                + segment.id
-                + " must have a volume, which is a snapshot if and only if the segment is sealed");
-      }
-    }
-    refCounts
-        .keySet()
-        .forEach(span -> found.add(span.view() + " is still referenced but was garbage-collected"));
-    files.history.forEach((path, rows) -> {
-      if (!files.current.containsKey(path) && !rows.getLast().deleteMarker) {
-        found.add("file " + path + " is neither current nor deleted");
-      }
-    });
-    return found;
+  private FileInvariantChecker(FileMetadataTables files) {
+    this.files = files;
+    this.reader = new FileNamespaceReader(files.store);
   }
 
-  private static Map<FileSpanRow, Integer> countReferences(FileMetadataTables files) {
-    var lists = new ArrayList<>(files.pendingUploads.values());
-    files.versions.values().forEach(row -> lists.add(row.spans));
-    files.uploads.values().forEach(row -> row.parts.values().forEach(it -> lists.add(it.spans())));
-    var counts = new HashMap<FileSpanRow, Integer>();
-    lists.forEach(spans -> spans.forEach(span -> counts.merge(span, 1, Integer::sum)));
-    return counts;
+  public static List<String> violations(ClusterMetadataTables tables) {
+    var checker = new FileInvariantChecker(tables.files);
+    checker.checkVersions();
+    checker.checkSpans();
+    for (var segment : tables.files.segments.values()) {
+      var volume = tables.volumes.get(segment.volume());
+      checker.check(
+          volume != null && volume.volume.snapshot() == (segment.sealedAt != null),
+          "segment " + segment.id,
+          "must have a volume, which is a snapshot if and only if the segment is sealed");
+    }
+    return checker.found;
+  }
+
+  private void checkVersions() {
+    var current = reader.allCurrent().toList();
+    var all =
+        Stream.concat(
+                current.stream(), reader.rows(FileTable.HISTORY.key(), FileTable.HISTORY.end()))
+            .toList();
+    check(
+        current.size() == files.fileCount
+            && current.stream().mapToLong(FileVersionRow::sizeBytes).sum() == files.fileBytes
+            && all.size() == files.versionCount,
+        "the file totals",
+        "are wrong");
+    check(
+        count(FileTable.VERSION_PATHS) == all.size()
+            && count(FileTable.EXPIRY)
+                == all.stream().filter(row -> row.dueMillis() != FileVersionRow.NEVER).count(),
+        "an index",
+        "has rows without a version");
+    for (var row : all) {
+      var spans = reader.spans(row.id());
+      addReferences(spans);
+      check(
+          reader.version(row.id()).isPresent() && FileSpanRef.totalBytes(spans) == row.sizeBytes(),
+          row.path(),
+          "is not indexed by ID, or has the wrong size");
+    }
+    all.stream().map(FileVersionRow::path).distinct().forEach(this::checkPath);
+  }
+
+  /// An expiry pass must examine a path no later than its first version expires.
+  private void checkPath(String path) {
+    var current = reader.current(path);
+    var history = reader.history(path).toList();
+    check(
+        current.isPresent() || history.getFirst().deleteMarker(),
+        path,
+        "is neither current nor deleted");
+    if (files.expiryScans.keySet().stream().anyMatch(path::startsWith)) {
+      return;
+    }
+    var retention = new FileVersionRetention(files);
+    long indexedMillis =
+        history.stream().mapToLong(FileVersionRow::dueMillis).min().orElse(FileVersionRow.NEVER);
+    retention.forEachDue(
+        history,
+        current.isEmpty(),
+        (_, due) -> check(indexedMillis <= due, path, "has an old version that would expire late"));
+    current.ifPresent(
+        row -> check(row.dueMillis() <= retention.currentDue(row), path, "would expire late"));
+  }
+
+  private void checkSpans() {
+    files.pendingUploads.values().forEach(this::addReferences);
+    files
+        .uploads
+        .keySet()
+        .forEach(upload ->
+            reader.parts(upload, 0).forEach(part -> addReferences(reader.spans(part.id()))));
+    check(count(FileTable.SPANS) == refCounts.size(), "a span", "is not referenced");
+    files.segments.values().forEach(this::checkSegment);
+    refCounts
+        .keySet()
+        .forEach(id -> found.add("span " + id + " is still referenced but was garbage-collected"));
+  }
+
+  private void checkSegment(FileSegmentRow segment) {
+    int end = 0;
+    int liveBytes = 0;
+    var ids = reader.segmentSpans(segment.id, 0).toList();
+    for (long id : ids) {
+      var row = reader.spanRow(id).orElseThrow();
+      check(
+          row.span().offset() >= end && Objects.equals(refCounts.remove(id), row.refCount()),
+          row,
+          "overlaps another span or has a wrong reference count");
+      end = row.span().offset() + row.span().lengthBytes();
+      liveBytes += row.span().lengthBytes();
+    }
+    check(
+        end <= segment.endBytes
+            && segment.liveBytes == liveBytes
+            && segment.spanCount == ids.size(),
+        "segment " + segment.id,
+        "has wrong counts");
+  }
+
+  private void addReferences(List<FileSpanRef> spans) {
+    spans.forEach(ref -> refCounts.merge(ref.id(), 1L, Long::sum));
+  }
+
+  private long count(FileTable table) {
+    return files.store.stream(table.key(), table.end()).count();
+  }
+
+  private void check(boolean holds, Object subject, String violation) {
+    if (!holds) {
+      found.add(subject + " " + violation);
+    }
   }
 }

@@ -2,36 +2,34 @@ package io.lumeo.cluster.metadata.files;
 
 import static java.util.Objects.requireNonNull;
 
+import io.lumeo.cluster.metadata.kv.KeyValueStore;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
+import io.lumeo.cluster.protocol.files.FileSpan;
 import io.lumeo.cluster.protocol.files.ObjectLockConfig;
 import io.lumeo.cluster.protocol.files.ObjectRetention;
 import io.lumeo.cluster.protocol.files.S3PropertyKeys;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The tables of file metadata, with mutators that keep counters and indexes consistent. Not
-/// thread-safe.
+/// The file metadata that is on the heap. The rest is in the [FileTable]s of the store. It is
+/// changed only on the event loop, and only while a command is applied.
 public final class FileMetadataTables {
   final ExtentGeometry geometry;
 
-  /// The latest version of each file that is not deleted.
-  public final TreeMap<String, FileVersionRow> current = new TreeMap<>(ClusterFilePaths.ORDER);
+  /// Its monitor is held while a command changes it, and while a snapshot of it is taken.
+  public final KeyValueStore store;
 
-  /// All other versions and delete markers, the oldest first. No list is empty, and that of a path
-  /// without a current version ends with a marker.
-  final TreeMap<String, List<FileVersionRow>> history = new TreeMap<>(ClusterFilePaths.ORDER);
+  /// The prefixes whose rules have changed, each with the last path whose expiry has been
+  /// recomputed.
+  public final TreeMap<String, String> expiryScans = new TreeMap<>();
 
-  public final TreeMap<Long, FileVersionRow> versions = new TreeMap<>();
-  public final TreeMap<Long, List<FileSpanRow>> pendingUploads = new TreeMap<>();
+  public final ReplicaCountScan replicaCountScan = new ReplicaCountScan();
+  public final TreeMap<Long, List<FileSpanRef>> pendingUploads = new TreeMap<>();
   public final TreeMap<Long, MultipartUploadRow> uploads = new TreeMap<>();
   public final TreeMap<MultipartUploadRow.Key, MultipartUploadRow> uploadsByPath =
       new TreeMap<>(MultipartUploadRow.Key.ORDER);
@@ -46,12 +44,23 @@ public final class FileMetadataTables {
   /// The results of recent changes by change id, oldest first.
   public final LinkedHashMap<Long, Long> recentChanges = new LinkedHashMap<>();
 
+  public long fileCount;
+  public long versionCount;
   public long fileBytes;
   public long liveBytes;
   public long garbageBytes;
+
+  /// The estimated heap usage of multipart uploads and properties.
   public long memoryBytes;
 
-  public FileMetadataTables(ExtentGeometry geometry) {
+  /// The heap that the store's rows would take in protocol 1.1. Its masters reject commands by this
+  /// number, so the formula is part of the log's format until the limit is lifted.
+  public long namespaceBytes;
+
+  public boolean isLimitLifted;
+
+  public FileMetadataTables(ExtentGeometry geometry, KeyValueStore store) {
+    this.store = store;
     this.geometry = geometry;
     rules.put("", DirectoryStorageRule.DEFAULT);
   }
@@ -67,79 +76,17 @@ public final class FileMetadataTables {
     }
   }
 
-  // Versions
-
-  public @Nullable FileVersionRow latest(String path) {
-    var row = current.get(path);
-    var older = row == null ? history.get(path) : null;
-    return older == null ? row : older.getLast();
-  }
-
-  /// Whether any version or delete marker has a path with this prefix.
-  boolean hasVersions(String prefix) {
-    return Stream.of(current.ceilingKey(prefix), history.ceilingKey(prefix))
-        .anyMatch(path -> path != null && path.startsWith(prefix));
-  }
-
-  /// The last version of a deleted file.
-  @Nullable FileVersionRow trashed(String path) {
-    return current.containsKey(path)
-        ? null
-        : history.getOrDefault(path, List.of()).reversed().stream()
-            .filter(row -> !row.deleteMarker)
-            .findFirst()
-            .orElse(null);
-  }
-
-  /// Adds the latest version of a path, and moves the previous one to the history.
-  public void push(FileVersionRow row) {
-    var replaced = current.remove(row.path);
-    if (replaced != null) {
-      fileBytes -= replaced.sizeBytes;
-      addToHistory(replaced);
+  /// Schedules the work that follows a change to the directory or lifecycle rules of a prefix.
+  public void onRulesChanged(String prefix) {
+    if (versionCount > 0) {
+      expiryScans.put(prefix, "");
     }
-    if (row.deleteMarker) {
-      addToHistory(row);
-    } else {
-      setCurrent(row);
-    }
-    versions.put(row.id, row);
-    memoryBytes += row.memoryBytes();
-    retain(row.spans);
+    replicaCountScan.restart();
   }
 
-  /// Removes a version. If it was the latest, its predecessor takes over.
-  void remove(FileVersionRow row) {
-    var older = history.getOrDefault(row.path, new ArrayList<>());
-    if (current.remove(row.path, row)) {
-      fileBytes -= row.sizeBytes;
-    } else {
-      older.remove(Collections.binarySearch(older, row, Comparator.comparingLong(it -> it.id)));
-    }
-    if (!older.isEmpty() && !older.getLast().deleteMarker && !current.containsKey(row.path)) {
-      setCurrent(older.removeLast());
-    }
-    if (older.isEmpty()) {
-      history.remove(row.path);
-    }
-    versions.remove(row.id);
-    memoryBytes -= row.memoryBytes();
-    release(row.spans);
-  }
-
-  void setMetadata(FileVersionRow row, SortedMap<String, String> metadata) {
-    memoryBytes -= row.memoryBytes();
-    row.packed = FileVersionRow.pack(row.etag(), metadata);
-    memoryBytes += row.memoryBytes();
-  }
-
-  private void setCurrent(FileVersionRow row) {
-    current.put(row.path, row);
-    fileBytes += row.sizeBytes;
-  }
-
-  private void addToHistory(FileVersionRow row) {
-    history.computeIfAbsent(row.path, _ -> new ArrayList<>(2)).add(row);
+  void countFile(long sizeBytes, int sign) {
+    fileCount += sign;
+    fileBytes += sign * sizeBytes;
   }
 
   // Uploads and properties
@@ -150,25 +97,10 @@ public final class FileMetadataTables {
     memoryBytes += row.memoryBytes();
   }
 
-  public void add(MultipartUploadRow row, MultipartUploadRow.PartRow part) {
-    retain(part.spans());
-    memoryBytes += part.memoryBytes();
-    var replaced = row.parts.put(part.part().number(), part);
-    if (replaced != null) {
-      releasePart(replaced);
-    }
-  }
-
   void remove(MultipartUploadRow row) {
     uploads.remove(row.upload.id());
     uploadsByPath.remove(row.key());
     memoryBytes -= row.memoryBytes();
-    row.parts.values().forEach(this::releasePart);
-  }
-
-  private void releasePart(MultipartUploadRow.PartRow part) {
-    memoryBytes -= part.memoryBytes();
-    release(part.spans());
   }
 
   public void setProperty(String key, @Nullable String value) {
@@ -194,12 +126,6 @@ public final class FileMetadataTables {
         .toList();
   }
 
-  /// Whether a bucket has Object Lock or lifecycle rules.
-  public boolean hasBucketConfigs() {
-    return !properties(S3PropertyKeys.OBJECT_LOCK).isEmpty()
-        || !properties(S3PropertyKeys.LIFECYCLE).isEmpty();
-  }
-
   public SortedMap<String, String> properties(String prefix) {
     return properties.subMap(prefix, ClusterFilePaths.prefixUpperBound(prefix));
   }
@@ -210,29 +136,17 @@ public final class FileMetadataTables {
 
   // Spans and segments
 
-  /// Increments the spans' reference counts. A span is listed in its segment only while it is
-  /// referenced.
-  public void retain(List<FileSpanRow> spans) {
-    for (var span : spans) {
-      if (span.refCount++ == 0) {
-        addToSegment(span);
-      }
-    }
+  FileSegmentRow segmentOf(FileSpan span) {
+    return requireNonNull(segments.get(span.segment()));
   }
 
-  public void release(List<FileSpanRow> spans) {
-    for (var span : spans) {
-      if (--span.refCount == 0) {
-        removeFromSegment(span);
-      }
-    }
-  }
-
-  void move(FileSpanRow span, FileSegmentRow segment, int offset) {
-    removeFromSegment(span);
-    span.segment = segment;
-    span.offset = offset;
-    addToSegment(span);
+  void countSpan(FileSpan span, int sign) {
+    var segment = segmentOf(span);
+    segment.spanCount += sign;
+    segment.endBytes = Math.max(segment.endBytes, span.offset() + span.lengthBytes());
+    segment.liveBytes += sign * span.lengthBytes();
+    liveBytes += (long) sign * span.lengthBytes();
+    index(segment);
   }
 
   /// Adds a segment, or reindexes it after a change.
@@ -258,25 +172,6 @@ public final class FileMetadataTables {
     garbageBytes -= segment.indexedGarbageBytes;
     unsealed.remove(segment.id);
     sparse.remove(segment.id);
-  }
-
-  private void addToSegment(FileSpanRow span) {
-    var segment = span.segment;
-    segment.spans.add(segment.indexAt(span.offset), span);
-    segment.endBytes = Math.max(segment.endBytes, span.end());
-    segment.liveBytes += span.lengthBytes;
-    liveBytes += span.lengthBytes;
-    memoryBytes += span.memoryBytes();
-    index(segment);
-  }
-
-  private void removeFromSegment(FileSpanRow span) {
-    var segment = span.segment;
-    segment.spans.remove(segment.indexAt(span.offset));
-    segment.liveBytes -= span.lengthBytes;
-    liveBytes -= span.lengthBytes;
-    memoryBytes -= span.memoryBytes();
-    index(segment);
   }
 
   /// Whether new versions of a path get a retention that nobody can shorten.

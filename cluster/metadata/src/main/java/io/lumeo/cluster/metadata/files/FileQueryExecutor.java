@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +20,7 @@ public final class FileQueryExecutor {
   /// Keeps a page of files with large metadata within the message size limit.
   private static final int MAX_PAGE_BYTES = 1 << 20;
 
-  private final FileMetadataTables tables;
+  private final FileNamespaceReader reader;
   private final FileListingQuery query;
   private final int limit;
   private final List<FileVersion> files = new ArrayList<>();
@@ -33,8 +34,11 @@ public final class FileQueryExecutor {
 
   private Iterator<FileVersionRow> remaining = Collections.emptyIterator();
 
-  public FileQueryExecutor(FileMetadataTables tables, FileListingQuery query) {
-    this.tables = tables;
+  /// The first path with a history at or after the scan position.
+  private @Nullable String historyPath;
+
+  public FileQueryExecutor(FileNamespaceReader reader, FileListingQuery query) {
+    this.reader = reader;
     this.query = query;
     this.limit = Math.clamp(query.limit(), 0, FileListingQuery.MAX_LIMIT);
     this.after = query.after();
@@ -52,16 +56,16 @@ public final class FileQueryExecutor {
           afterVersion = 0;
           return truncatedPage();
         }
-        path = next(path, false);
+        path = nextAfter(path);
       } else if (directory != null) {
         if (isFull()) {
           return truncatedPage();
         }
         directories.add(directory);
         advanceTo(directory, 0, directory.length());
-        path = next(ClusterFilePaths.prefixUpperBound(directory), false);
+        path = seek(table -> table.end(directory));
       } else if (addAll(rows)) {
-        path = next(path, false);
+        path = nextAfter(path);
       } else {
         return truncatedPage();
       }
@@ -71,31 +75,57 @@ public final class FileQueryExecutor {
 
   private @Nullable String first() {
     if (ClusterFilePaths.ORDER.compare(after, query.prefix()) < 0) {
-      return next(query.prefix(), true);
+      return seek(table -> table.key(query.prefix()));
     }
-    return after.startsWith(query.prefix()) && after.equals(directoryOf(after))
-        ? next(ClusterFilePaths.prefixUpperBound(after), false)
-        : next(after, afterVersion != 0);
+    if (after.startsWith(query.prefix()) && after.equals(directoryOf(after))) {
+      return seek(table -> table.end(after));
+    }
+    return seek(table -> afterVersion == 0 ? table.after(after) : table.key(after));
   }
 
-  private @Nullable String next(String from, boolean inclusive) {
-    if (inclusive || currentAt(from) == null) {
-      remaining = tables.current.tailMap(from, inclusive).values().iterator();
+  /// Returns the first path at or after a key, which differs between the tables.
+  private @Nullable String seek(Function<FileTable, byte[]> from) {
+    if (query.scope() != FileListingQuery.Scope.TRASH) {
+      remaining =
+          reader
+              .rows(from.apply(FileTable.CURRENT), FileTable.CURRENT.end(query.prefix()))
+              .iterator();
+      advanceCursor();
     }
+    if (query.scope() != FileListingQuery.Scope.CURRENT) {
+      seekHistory(from.apply(FileTable.HISTORY));
+    }
+    return position();
+  }
+
+  private @Nullable String nextAfter(String path) {
+    if (currentAt(path) != null) {
+      advanceCursor();
+    }
+    if (path.equals(historyPath)) {
+      seekHistory(FileTable.HISTORY.after(path));
+    }
+    return position();
+  }
+
+  private void advanceCursor() {
     cursor = remaining.hasNext() ? remaining.next() : null;
-    var current = cursor == null ? null : cursor.path;
-    if (query.scope() == FileListingQuery.Scope.CURRENT) {
-      return current;
-    }
-    var old = inclusive ? tables.history.ceilingKey(from) : tables.history.higherKey(from);
-    if (query.scope() == FileListingQuery.Scope.TRASH || current == null) {
-      return old;
-    }
-    return old != null && ClusterFilePaths.ORDER.compare(old, current) < 0 ? old : current;
+  }
+
+  private void seekHistory(byte[] from) {
+    historyPath = reader.firstPath(from, FileTable.HISTORY.end(query.prefix())).orElse(null);
+  }
+
+  private @Nullable String position() {
+    return cursor == null
+            || (historyPath != null
+                && ClusterFilePaths.ORDER.compare(historyPath, cursor.path()) < 0)
+        ? historyPath
+        : cursor.path();
   }
 
   private @Nullable FileVersionRow currentAt(String path) {
-    return cursor != null && cursor.path.equals(path) ? cursor : null;
+    return cursor != null && cursor.path().equals(path) ? cursor : null;
   }
 
   private @Nullable String directoryOf(String path) {
@@ -109,19 +139,19 @@ public final class FileQueryExecutor {
     long below = path.equals(query.after()) ? query.afterVersion() : Long.MAX_VALUE;
     return switch (query.scope()) {
       case CURRENT -> ifBelow(below, currentAt(path));
-      case TRASH -> ifBelow(below, tables.trashed(path));
+      case TRASH -> ifBelow(below, reader.trashed(path).orElse(null));
       case VERSIONS ->
           Stream.concat(
                   Stream.ofNullable(currentAt(path)),
-                  tables.history.getOrDefault(path, List.of()).reversed().stream())
-              .filter(row -> row.id < below)
+                  path.equals(historyPath) ? reader.historyBelow(path, below) : Stream.of())
+              .filter(row -> row.id() < below)
               .limit(limit + 1L)
               .toList();
     };
   }
 
   private static List<FileVersionRow> ifBelow(long id, @Nullable FileVersionRow row) {
-    return row != null && row.id < id ? List.of(row) : List.of();
+    return row != null && row.id() < id ? List.of(row) : List.of();
   }
 
   private boolean addAll(List<FileVersionRow> rows) {
@@ -129,9 +159,9 @@ public final class FileQueryExecutor {
       if (isFull()) {
         return false;
       }
-      files.add(row.view(row.equals(cursor) || row.equals(tables.latest(row.path))));
-      long version = query.scope() == FileListingQuery.Scope.VERSIONS ? row.id : 0;
-      advanceTo(row.path, version, row.path.length() + row.packed.length);
+      files.add(row.deleteMarker() ? reader.view(row) : row.view(row.equals(cursor)));
+      long version = query.scope() == FileListingQuery.Scope.VERSIONS ? row.id() : 0;
+      advanceTo(row.path(), version, row.path().length() + row.packed().length);
     }
     return true;
   }

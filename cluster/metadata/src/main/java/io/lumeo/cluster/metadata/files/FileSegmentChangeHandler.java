@@ -6,17 +6,16 @@ import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
+import io.lumeo.cluster.protocol.LoopCaller;
 import io.lumeo.cluster.protocol.ReplicaCounts;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
-import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.FileSpan;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import java.time.Instant;
-import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.BiConsumer;
 
 /// Validates and applies changes to segments. The lease on a segment's volume fences data writes,
 /// and the lease epoch fences metadata commits.
@@ -24,11 +23,13 @@ final class FileSegmentChangeHandler {
 
   private final ClusterMetadataTables tables;
   private final FileMetadataTables files;
+  private final FileNamespaceReader reader;
   private final Instant at;
 
   FileSegmentChangeHandler(ClusterMetadataTables tables, Instant at) {
     this.tables = tables;
     this.files = tables.files;
+    this.reader = new FileNamespaceReader(files.store);
     this.at = at;
   }
 
@@ -59,47 +60,16 @@ final class FileSegmentChangeHandler {
     files.index(segment);
   }
 
-  /// Applies a rule's replica count to the segments that hold its files. A segment that also holds
-  /// other data keeps the replicas that this data needs.
-  void applyReplicaCount(DirectoryStorageRule rule) throws ClusterException {
-    int wanted = rule.redundancy().replicas();
-    var targets = new TreeMap<Long, Integer>();
-    forEachFile((path, spans) -> {
-      if (path.startsWith(rule.prefix()) && files.rule(path).equals(rule)) {
-        for (var span : spans) {
-          if (span.segment.redundancy.replicas() != wanted) {
-            targets.put(span.segment.id, wanted);
-          }
-        }
+  /// Gives each segment the replicas that the scan has found it to need.
+  void finishReplicaCountScan() throws ClusterException {
+    var demands = new TreeMap<>(files.replicaCountScan.bySegment);
+    files.replicaCountScan.prefixes.clear();
+    files.replicaCountScan.restart();
+    for (var demand : demands.entrySet()) {
+      var segment = files.segments.get(demand.getKey());
+      if (segment != null) {
+        setReplicas(segment, demand.getValue().replicas(segment.redundancy.replicas()));
       }
-    });
-    forEachFile((path, spans) -> {
-      for (var span : spans) {
-        targets.computeIfPresent(
-            span.segment.id,
-            (_, target) -> retained(span, target, files.rule(path).redundancy().replicas()));
-      }
-    });
-    // The path of a pending upload is not known yet.
-    for (var spans : files.pendingUploads.values()) {
-      for (var span : spans) {
-        targets.computeIfPresent(
-            span.segment.id, (_, target) -> retained(span, target, ReplicaCounts.MAX_REPLICAS));
-      }
-    }
-    for (var target : targets.entrySet()) {
-      setReplicas(segment(target.getKey()), target.getValue());
-    }
-  }
-
-  private static int retained(FileSpanRow span, int target, int needed) {
-    return Math.max(target, Math.min(needed, span.segment.redundancy.replicas()));
-  }
-
-  private void forEachFile(BiConsumer<String, List<FileSpanRow>> action) {
-    files.versions.values().forEach(row -> action.accept(row.path, row.spans));
-    for (var row : files.uploads.values()) {
-      row.parts.values().forEach(part -> action.accept(row.upload.path(), part.spans()));
     }
   }
 
@@ -123,57 +93,65 @@ final class FileSegmentChangeHandler {
     }
   }
 
-  void move(ClusterFileChange.MoveSpan change) throws ClusterException {
-    var span = segment(change.segment()).spanAt(change.offset());
-    if (span == null) {
+  /// Runs off the event loop.
+  void move(ClusterFileChange.MoveSpan change, LoopCaller loop, FileNamespaceWriter writer)
+      throws ClusterException {
+    var source = segment(change.segment());
+    var id = reader.segmentSpans(source.id, change.offset()).findFirst();
+    var span = id.map(reader::span).orElse(null);
+    if (span == null || span.offset() != change.offset()) {
       throw new ClusterException(
           Code.NOT_FOUND,
           "segment %d no longer has a span at offset %d"
               .formatted(change.segment(), change.offset()));
     }
-    var copy = validateSpan(change.written());
-    if (copy.lengthBytes != span.lengthBytes || !Arrays.equals(copy.checksums, span.checksums)) {
+    var copy = validateSpan(change.written(), loop);
+    if (copy.lengthBytes() != span.lengthBytes() || !copy.checksums().equals(span.checksums())) {
       throw new ClusterException(
           Code.DAMAGED,
           "cannot move file data out of segment %d: the data differs from its new copy"
               .formatted(change.segment()));
     }
-    if (copy.segment.redundancy.replicas() < span.segment.redundancy.replicas()) {
+    if (files.segmentOf(copy).redundancy.replicas() < source.redundancy.replicas()) {
       throw new ClusterException(
           Code.STALE,
           "cannot move file data out of segment %d: its replica count was raised meanwhile"
               .formatted(change.segment()));
     }
-    files.move(span, copy.segment, copy.offset);
-    copy.segment.writtenAt = at;
+    writer.move(id.orElseThrow(), copy);
+    writer.touch(copy, at);
+    writer.onHeap(() -> files.replicaCountScan.onSpanMoved(source.id, copy.segment()));
   }
 
   void drop(long id) throws ClusterException {
     var segment = segment(id);
-    if (!segment.spans.isEmpty()) {
+    if (segment.spanCount > 0) {
       throw new ClusterException(Code.BUSY, "segment %d still contains file data".formatted(id));
     }
     change(new ClusterVolumeChange.Delete(segment.volume()));
     files.remove(segment);
   }
 
-  /// Validates a span and returns its row. The state is unchanged until the row is referenced.
-  FileSpanRow validateSpan(ClusterFileChange.WrittenSpan written) throws ClusterException {
+  /// Validates a span and returns it. Runs off the event loop.
+  FileSpan validateSpan(ClusterFileChange.WrittenSpan written, LoopCaller loop)
+      throws ClusterException {
     var span = written.span();
     var segment = files.segments.get(span.segment());
     if (segment == null
         || segment.sealedAt != null
         || written.epoch() == 0
-        || tables.volume(segment.volume()).resumableEpoch != written.epoch()) {
+        || loop.call(() -> tables.volume(segment.volume()).resumableEpoch) != written.epoch()) {
       throw new ClusterException(
           Code.LEASE_LOST,
           "segment %d was sealed or taken over by another writer; write the data again"
               .formatted(span.segment()));
     }
     var geometry = tables.geometry;
-    int next = segment.indexAt(span.offset());
-    long limit =
-        next < segment.spans.size() ? segment.spans.get(next).offset : geometry.extentBytes();
+    var next =
+        span.offset() >= segment.endBytes
+            ? Optional.<Long>empty()
+            : reader.segmentSpans(segment.id, span.offset()).findFirst();
+    long limit = next.isPresent() ? reader.span(next.get()).offset() : geometry.extentBytes();
     if (span.offset() < 0
         || span.lengthBytes() < 1
         || span.lengthBytes() > Math.min(FileSpan.maxBytes(geometry), limit - span.offset())
@@ -181,8 +159,7 @@ final class FileSegmentChangeHandler {
             != Math.ceilDiv(span.lengthBytes(), FileSpan.chunkBytes(geometry))) {
       throw new ClusterException(Code.INVALID, span + " does not fit its segment");
     }
-    var checksums = span.checksums().stream().mapToInt(Integer::intValue).toArray();
-    return new FileSpanRow(segment, span.offset(), span.lengthBytes(), checksums);
+    return span;
   }
 
   private FileSegmentRow segment(long id) throws ClusterException {

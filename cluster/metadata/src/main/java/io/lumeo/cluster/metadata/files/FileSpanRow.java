@@ -1,38 +1,23 @@
 package io.lumeo.cluster.metadata.files;
 
 import io.lumeo.cluster.protocol.files.FileSpan;
-import java.util.Arrays;
-import java.util.List;
+import io.lumeo.common.binary.BinaryDecoder;
+import io.lumeo.common.binary.BinaryEncoder;
 
-/// The mutable state of a [FileSpan], shared by versions, parts and pending uploads. Compaction
-/// updates its location for all of them.
-public final class FileSpanRow {
-  public final int lengthBytes;
-  public final int[] checksums;
-  public FileSegmentRow segment;
-  public int offset;
-  int refCount;
-
-  public FileSpanRow(FileSegmentRow segment, int offset, int lengthBytes, int[] checksums) {
-    this.segment = segment;
-    this.offset = offset;
-    this.lengthBytes = lengthBytes;
-    this.checksums = checksums;
+/// A span with the number of its [FileSpanRef]s. Compaction updates its location for all of them.
+record FileSpanRow(FileSpan span, long refCount) {
+  static FileSpanRow decode(byte[] value) {
+    var in = new BinaryDecoder(value);
+    return new FileSpanRow(
+        new FileSpan(in.number(), in.integer(), in.integer(), in.list(() -> (int) in.number())),
+        in.number());
   }
 
-  static long totalBytes(List<FileSpanRow> spans) {
-    return spans.stream().mapToLong(span -> span.lengthBytes).sum();
-  }
-
-  int end() {
-    return offset + lengthBytes;
-  }
-
-  long memoryBytes() {
-    return 60 + 4L * checksums.length;
-  }
-
-  public FileSpan view() {
-    return new FileSpan(segment.id, offset, lengthBytes, Arrays.stream(checksums).boxed().toList());
+  byte[] encode() {
+    var out =
+        new BinaryEncoder().number(span.segment()).number(span.offset()).number(span.lengthBytes());
+    return out.list(span.checksums(), checksum -> out.number(Integer.toUnsignedLong(checksum)))
+        .number(refCount)
+        .drain();
   }
 }

@@ -1,120 +1,146 @@
 package io.lumeo.cluster.metadata.files;
 
+import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.LifecycleConfig;
+import io.lumeo.cluster.protocol.files.LifecycleRule;
+import io.lumeo.cluster.protocol.files.MultipartUpload;
 import io.lumeo.cluster.protocol.files.S3PropertyKeys;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Collection;
+import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedSet;
-import java.util.TreeSet;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.function.ObjLongConsumer;
 
-/// Determines which versions, delete markers and uploads have expired at one point in time, under
-/// their directory rules and their buckets' lifecycle rules.
+/// Computes when versions, delete markers and uploads expire, under their directory rules and their
+/// buckets' lifecycle rules. Times are in milliseconds, never negative, and may be
+/// [FileVersionRow#NEVER]. It reads only the heap.
 public final class FileVersionRetention {
-  /// The number of paths that one
-  /// [io.lumeo.cluster.protocol.files.ClusterFileChange.ExpireVersions] processes.
-  private static final int PAGE_PATHS = 500;
+  /// Makes the next expiry pass examine all versions of the path.
+  static final long NEXT_PASS = 0;
 
   private final FileMetadataTables files;
-  private final Instant now;
-  private final ObjectLockPolicy locks;
 
   /// The decoded configurations by bucket.
   private final Map<String, LifecycleConfig> lifecycles = new HashMap<>();
 
-  public FileVersionRetention(FileMetadataTables files, Instant now) {
+  public FileVersionRetention(FileMetadataTables files) {
     this.files = files;
-    this.now = now;
-    this.locks = new ObjectLockPolicy(files, now);
-  }
-
-  /// Returns the next page of paths that have old versions or are subject to lifecycle rules.
-  public List<String> page(String after) {
-    var page = new TreeSet<>(ClusterFilePaths.ORDER);
-    addFirst(page, files.history.tailMap(after, false).keySet());
-    for (var key : files.properties(S3PropertyKeys.LIFECYCLE).keySet()) {
-      var directory = key.substring(S3PropertyKeys.LIFECYCLE.length()) + "/";
-      var from = ClusterFilePaths.max(after, directory);
-      var to = ClusterFilePaths.max(after, ClusterFilePaths.prefixUpperBound(directory));
-      addFirst(page, files.current.subMap(from, false, to, false).keySet());
-    }
-    return List.copyOf(page);
-  }
-
-  /// Returns a path's expired old versions, oldest first, except those that are locked. A deleted
-  /// file's marker expires only together with all older versions, which would otherwise reappear.
-  public List<FileVersionRow> expired(String path) {
-    var rule = files.rule(path);
-    var rows = files.history.getOrDefault(path, List.of());
-    var latest = files.latest(path);
-    boolean versioned = rule.keepVersions().isPositive();
-    long newer = rows.stream().filter(row -> !row.deleteMarker).count();
-    var expired = new ArrayList<FileVersionRow>();
-    for (var row : rows) {
-      newer -= row.deleteMarker ? 0 : 1;
-      boolean isLatest = row.equals(latest);
-      long ageMillis = now.toEpochMilli() - (isLatest ? row.modifiedMillis : row.replacedMillis);
-      var keep = row.deleted && !row.deleteMarker ? rule.keepDeleted() : rule.keepVersions();
-      if ((ageMillis >= keep.toMillis() || (versioned && lifecycleRemoves(row, isLatest, newer)))
-          && (!isLatest || expired.size() == rows.size() - 1)
-          && !locks.isLocked(row)) {
-        expired.add(row);
-      }
-    }
-    return expired;
-  }
-
-  /// Whether a lifecycle rule has expired the current version of a path.
-  public boolean hasCurrentExpired(String path) {
-    var row = files.current.get(path);
-    var lifecycle = lifecycle(path);
-    return row != null
-        && !lifecycle.rules().isEmpty()
-        && lifecycle.expiration(row.view(true)).filter(it -> !now.isBefore(it.at())).isPresent();
   }
 
   /// Whether an upload is idle, or a lifecycle rule has expired it.
-  public boolean isAbandoned(MultipartUploadRow row) {
-    return row.isIdle(now)
-        || lifecycle(row.upload.path()).rules().stream()
-            .anyMatch(rule -> rule.abortsUpload(row.upload, now));
+  public boolean isAbandoned(MultipartUpload upload, Instant activeAt, Instant now) {
+    return activeAt.isBefore(now.minus(MultipartUpload.IDLE_TIMEOUT))
+        || lifecycle(upload.path()).stream().anyMatch(rule -> rule.abortsUpload(upload, now));
   }
 
-  private boolean lifecycleRemoves(FileVersionRow row, boolean isLatest, long newer) {
-    var rules = lifecycle(row.path).rules();
-    if (rules.isEmpty()) {
-      return false;
+  long currentDue(FileVersionRow row) {
+    return lifecycleDue(row, LifecycleRule::expiration);
+  }
+
+  /// A deleted file's marker expires only after all older versions, which would otherwise reappear.
+  long latestMarkerDue(FileVersionRow marker, boolean isOnlyVersion) {
+    return isOnlyVersion
+        ? historyDue(marker, marker.modifiedMillis(), LifecycleRule::deleteMarkerExpiration)
+        : FileVersionRow.NEVER;
+  }
+
+  /// If a rule keeps a number of versions, this one may have displaced an older one.
+  long justReplacedDue(FileVersionRow row) {
+    return lifecycle(row.path()).stream().anyMatch(rule -> rule.newerNoncurrentVersions() > 0)
+        ? NEXT_PASS
+        : noncurrentDue(row, 0);
+  }
+
+  /// Reports when each row of a path's history expires.
+  ///
+  /// @param history the newest first
+  void forEachDue(
+      List<FileVersionRow> history, boolean isDeleted, ObjLongConsumer<FileVersionRow> action) {
+    long newer = 0;
+    for (var row : history) {
+      boolean isLatest = isDeleted && row.id() == history.getFirst().id();
+      action.accept(
+          row, isLatest ? latestMarkerDue(row, history.size() == 1) : noncurrentDue(row, newer));
+      newer += row.deleteMarker() ? 0 : 1;
     }
-    var file = row.view(isLatest);
-    var replacedAt = Instant.ofEpochMilli(row.replacedMillis);
-    return rules.stream()
-        .anyMatch(rule ->
-            isLatest
-                ? rule.expiresDeleteMarker(file, now)
-                : rule.expiresNoncurrent(file, replacedAt, newer, now));
   }
 
-  private LifecycleConfig lifecycle(String path) {
-    return lifecycles.computeIfAbsent(
-        ClusterFilePaths.bucket(path),
-        bucket -> {
-          var text = files.properties.get(S3PropertyKeys.LIFECYCLE + bucket);
-          return text == null
-              ? LifecycleConfig.NONE
-              : S3PropertyKeys.decode(text, LifecycleConfig.class);
+  /// Returns the IDs of the expired rows of a path's history, the oldest first.
+  List<Long> expired(List<FileVersionRow> history, boolean isDeleted, Instant now) {
+    var expired = new ArrayDeque<Long>();
+    forEachDue(
+        history,
+        isDeleted,
+        (row, dueMillis) -> {
+          if (dueMillis <= now.toEpochMilli()) {
+            expired.addFirst(row.id());
+          }
         });
+    if (isDeleted
+        && expired.size() == history.size() - 1
+        && latestMarkerDue(history.getFirst(), true) <= now.toEpochMilli()) {
+      expired.add(history.getFirst().id());
+    }
+    return List.copyOf(expired);
   }
 
-  /// Merges sorted paths into a page, which keeps only the first [#PAGE_PATHS].
-  private static void addFirst(SortedSet<String> page, Collection<String> paths) {
-    for (var path : paths) {
-      page.add(path);
-      if (page.size() > PAGE_PATHS && page.removeLast().equals(path)) {
-        return;
-      }
+  private long noncurrentDue(FileVersionRow row, long newer) {
+    var replacedAt = Instant.ofEpochMilli(row.replacedMillis());
+    long due =
+        historyDue(
+            row,
+            row.replacedMillis(),
+            (rule, file) -> rule.noncurrentExpiration(file, replacedAt, newer));
+    return Math.max(due, millis(ObjectLockPolicy.lockedUntil(files, row)));
+  }
+
+  private long historyDue(
+      FileVersionRow row,
+      long sinceMillis,
+      BiFunction<LifecycleRule, FileVersion, Optional<Instant>> expiration) {
+    var rule = files.rule(row.path());
+    var keep = row.deleted() && !row.deleteMarker() ? rule.keepDeleted() : rule.keepVersions();
+    long due = Math.max(0, sinceMillis + keep.toMillis());
+    return rule.keepVersions().isPositive() ? Math.min(due, lifecycleDue(row, expiration)) : due;
+  }
+
+  private long lifecycleDue(
+      FileVersionRow row, BiFunction<LifecycleRule, FileVersion, Optional<Instant>> expiration) {
+    var rules = lifecycle(row.path());
+    if (rules.isEmpty()) {
+      return FileVersionRow.NEVER;
     }
+    var file = row.view(false);
+    return rules.stream()
+        .flatMap(rule -> expiration.apply(rule, file).stream())
+        .mapToLong(FileVersionRetention::millis)
+        .min()
+        .orElse(FileVersionRow.NEVER);
+  }
+
+  private List<LifecycleRule> lifecycle(String path) {
+    return lifecycles
+        .computeIfAbsent(
+            ClusterFilePaths.bucket(path),
+            bucket -> {
+              var text = files.properties.get(S3PropertyKeys.LIFECYCLE + bucket);
+              return text == null
+                  ? LifecycleConfig.NONE
+                  : S3PropertyKeys.decode(text, LifecycleConfig.class);
+            })
+        .rules();
+  }
+
+  /// Rounds up. A client can choose dates that do not fit a `long`.
+  private static long millis(Instant time) {
+    if (time.isBefore(Instant.EPOCH)) {
+      return 0;
+    }
+    return time.isBefore(Instant.ofEpochMilli(FileVersionRow.NEVER))
+        ? time.plusNanos(999_999).toEpochMilli()
+        : FileVersionRow.NEVER;
   }
 }

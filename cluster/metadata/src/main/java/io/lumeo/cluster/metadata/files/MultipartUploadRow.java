@@ -3,10 +3,8 @@ package io.lumeo.cluster.metadata.files;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
 import java.time.Instant;
 import java.util.Comparator;
-import java.util.List;
-import java.util.TreeMap;
 
-/// The mutable state of an [MultipartUpload], with its parts.
+/// The mutable state of a [MultipartUpload]. Its parts are in the store.
 public final class MultipartUploadRow {
   /// The sort key for upload listings.
   public record Key(String path, long id) {
@@ -14,27 +12,22 @@ public final class MultipartUploadRow {
         Comparator.comparing(Key::path, ClusterFilePaths.ORDER).thenComparingLong(Key::id);
   }
 
-  public record PartRow(MultipartUpload.Part part, List<FileSpanRow> spans) {
-    long memoryBytes() {
-      return 300L + part.checksum().length() + 4L * spans.size();
-    }
-  }
-
   public final MultipartUpload upload;
-  public final TreeMap<Integer, PartRow> parts = new TreeMap<>();
+
+  /// The latest time at which it began or received a part.
+  public Instant activeAt;
 
   public MultipartUploadRow(MultipartUpload upload) {
     this.upload = upload;
+    this.activeAt = upload.begunAt();
   }
 
   Key key() {
     return new Key(upload.path(), upload.id());
   }
 
-  boolean isIdle(Instant now) {
-    var since = now.minus(MultipartUpload.IDLE_TIMEOUT);
-    return upload.begunAt().isBefore(since)
-        && parts.values().stream().allMatch(row -> row.part().modifiedAt().isBefore(since));
+  void recordActivity(Instant at) {
+    activeAt = at.isAfter(activeAt) ? at : activeAt;
   }
 
   /// Returns the estimated heap usage, excluding the parts.

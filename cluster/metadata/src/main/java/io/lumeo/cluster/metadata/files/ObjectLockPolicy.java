@@ -27,9 +27,15 @@ final class ObjectLockPolicy {
     return files.properties.containsKey(configKey(path));
   }
 
-  /// Whether a legal hold or a retention protects a version.
-  boolean isLocked(FileVersionRow row) {
-    return protection(row, false).isPresent();
+  /// When the legal hold or retention of a version ends.
+  static Instant lockedUntil(FileMetadataTables files, FileVersionRow row) {
+    if (!files.properties.containsKey(configKey(row.path()))) {
+      return Instant.MIN;
+    }
+    var metadata = row.metadata();
+    return S3ObjectMetadata.hasLegalHold(metadata)
+        ? Instant.MAX
+        : S3ObjectMetadata.retention(metadata).map(ObjectRetention::until).orElse(Instant.MIN);
   }
 
   void requireRemovable(FileVersionRow row, boolean bypassGovernance) throws ClusterException {
@@ -69,14 +75,14 @@ final class ObjectLockPolicy {
   }
 
   void requireEnabled(FileVersionRow row) throws ClusterException {
-    if (!isEnabled(row.path)) {
+    if (!isEnabled(row.path())) {
       throw new ClusterException(
-          Code.INVALID, "file %s is not in a bucket with Object Lock".formatted(row.path));
+          Code.INVALID, "file %s is not in a bucket with Object Lock".formatted(row.path()));
     }
   }
 
   private Optional<String> protection(FileVersionRow row, boolean bypassGovernance) {
-    if (!isEnabled(row.path)) {
+    if (!isEnabled(row.path())) {
       return Optional.empty();
     }
     var metadata = row.metadata();
@@ -106,6 +112,7 @@ final class ObjectLockPolicy {
 
   private static ClusterException refused(String action, FileVersionRow row, String reason) {
     return new ClusterException(
-        Code.REFUSED, "cannot %s version %d of %s: %s".formatted(action, row.id, row.path, reason));
+        Code.REFUSED,
+        "cannot %s version %d of %s: %s".formatted(action, row.id(), row.path(), reason));
   }
 }

@@ -96,7 +96,10 @@ public final class BackupCommandHandler {
     parts.forEach(part -> image.writeBytes(Base64.getDecoder().decode(part)));
     try {
       return MasterStateSnapshotCodec.read(
-          tables.geometry, new ByteArrayInputStream(image.toByteArray()));
+          tables.geometry,
+          tables.limits,
+          tables.files.store,
+          new ByteArrayInputStream(image.toByteArray()));
     } catch (IOException e) {
       throw ClusterException.of(e);
     }

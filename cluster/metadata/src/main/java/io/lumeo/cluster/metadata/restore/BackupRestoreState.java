@@ -24,6 +24,9 @@ public final class BackupRestoreState {
   /// The parts received so far of the snapshot being restored.
   public final List<String> loadedParts = new ArrayList<>();
 
+  /// The attempt whose file rows the store has.
+  public long loadAttempt;
+
   /// The restored state, once its last part has arrived. Not persisted, because it takes over
   /// immediately.
   public @Nullable ClusterMetadataTables replacement;

@@ -3,6 +3,9 @@ package io.lumeo.cluster.metadata.rules;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ClusterMetadataCommandResult;
 import io.lumeo.cluster.metadata.files.FileChangeHandler;
+import io.lumeo.cluster.metadata.files.FileMaintenanceHandler;
+import io.lumeo.cluster.metadata.files.FileNamespaceReader;
+import io.lumeo.cluster.metadata.files.FileNamespaceWriter;
 import io.lumeo.cluster.metadata.placement.ReplicaCommandHandler;
 import io.lumeo.cluster.metadata.restore.BackupCommandHandler;
 import io.lumeo.cluster.metadata.restore.LostExtentHandler;
@@ -10,7 +13,10 @@ import io.lumeo.cluster.metadata.space.ClusterSpaceScanner;
 import io.lumeo.cluster.metadata.stripes.StripeCommandHandler;
 import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.LoopCaller;
+import io.lumeo.cluster.protocol.files.FileVersion;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// Dispatches each command to its handler, and assigns an index to those that are applied. A
 /// handler rejects a command by throwing a [ClusterException] before it changes anything.
@@ -19,8 +25,21 @@ public final class ClusterMetadataCommandDispatcher {
 
   private final ClusterMetadataTables tables;
 
-  public ClusterMetadataCommandDispatcher(ClusterMetadataTables tables) {
+  private final LoopCaller loop;
+
+  /// Creates a dispatcher.
+  ///
+  /// @param loop [LoopCaller#DIRECT], except for a command that [uses the store][#usesStore]
+  public ClusterMetadataCommandDispatcher(ClusterMetadataTables tables, LoopCaller loop) {
+    this.loop = loop;
     this.tables = tables;
+  }
+
+  /// Whether a command, which is not a batch, reads or writes the key-value store.
+  public static boolean usesStore(ClusterMetadataCommand command) {
+    return command instanceof ClusterMetadataCommand.FileMaintenanceCommand
+        || (command instanceof ClusterMetadataCommand.ChangeFiles c
+            && FileChangeHandler.usesStore(c.change()));
   }
 
   public ClusterMetadataCommandResult apply(ClusterMetadataCommand command) {
@@ -30,7 +49,7 @@ public final class ClusterMetadataCommandDispatcher {
       return new ClusterMetadataCommandResult.Rejected(
           refusal.code(), String.valueOf(refusal.getMessage()));
     } finally {
-      tables.accounting.stripes.refresh();
+      loop.run(tables.accounting.stripes::refresh);
     }
   }
 
@@ -40,8 +59,8 @@ public final class ClusterMetadataCommandDispatcher {
       case ClusterMetadataCommand.Batch c ->
           new ClusterMetadataCommandResult.Batch(c.commands().stream().map(this::apply).toList());
       case ClusterMetadataCommand.ChangeVolumes c -> changeVolumes(c);
-      case ClusterMetadataCommand.ChangeFiles c ->
-          applied(List.of(FileChangeHandler.commit(tables, c)));
+      case ClusterMetadataCommand.ChangeFiles c -> changeFiles(c);
+      case ClusterMetadataCommand.FileMaintenanceCommand c -> maintainFiles(c);
       case ClusterMetadataCommand.BackupCommand c ->
           execute(() -> new BackupCommandHandler(tables).apply(c));
       case ClusterMetadataCommand.ScanSpace _ ->
@@ -114,6 +133,32 @@ public final class ClusterMetadataCommandDispatcher {
       tables.recentChanges.pollFirstEntry();
     }
     return applied(List.of());
+  }
+
+  private ClusterMetadataCommandResult changeFiles(ClusterMetadataCommand.ChangeFiles command)
+      throws ClusterException {
+    var writer = new FileNamespaceWriter(tables.files);
+    long id = FileChangeHandler.commit(tables, command, loop, writer);
+    var reader = new FileNamespaceReader(tables.files.store);
+    return appliedToFiles(
+        writer,
+        List.of(id),
+        usesStore(command) ? reader.version(id).map(reader::view).orElse(null) : null);
+  }
+
+  private ClusterMetadataCommandResult maintainFiles(
+      ClusterMetadataCommand.FileMaintenanceCommand command) throws ClusterException {
+    var writer = new FileNamespaceWriter(tables.files);
+    new FileMaintenanceHandler(tables, loop, writer).apply(command);
+    return appliedToFiles(writer, List.of(), null);
+  }
+
+  private ClusterMetadataCommandResult appliedToFiles(
+      FileNamespaceWriter writer, List<Long> ids, @Nullable FileVersion file) {
+    return loop.call(() -> {
+      writer.updateHeap();
+      return new ClusterMetadataCommandResult.Applied(++tables.commandIndex, ids, file);
+    });
   }
 
   private ClusterMetadataCommandResult execute(CommandAction action) throws ClusterException {

@@ -34,7 +34,9 @@ public final class ClusterMetadataInvariantChecker {
     tables.nodes.values().forEach(this::checkSpace);
     tables.accounting.stripes.all().forEach(this::checkStripe);
     checkDerived();
-    violations.addAll(FileInvariantChecker.violations(tables));
+    if (tables.backups.loadAttempt == 0) { // a restore loads the store before the heap
+      violations.addAll(FileInvariantChecker.violations(tables));
+    }
     return List.copyOf(violations);
   }
 
@@ -155,7 +157,10 @@ public final class ClusterMetadataInvariantChecker {
       MasterStateSnapshotCodec.write(tables, image);
       var fresh =
           MasterStateSnapshotCodec.read(
-              tables.geometry, new ByteArrayInputStream(image.toByteArray()));
+              tables.geometry,
+              tables.limits,
+              tables.files.store,
+              new ByteArrayInputStream(image.toByteArray()));
       var kept = derived(tables);
       var computed = derived(fresh);
       if (!kept.equals(computed)) {

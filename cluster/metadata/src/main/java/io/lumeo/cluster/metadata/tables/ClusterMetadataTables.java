@@ -6,6 +6,7 @@ import io.lumeo.cluster.metadata.LeaseHolder;
 import io.lumeo.cluster.metadata.MetadataLimits;
 import io.lumeo.cluster.metadata.SpaceAccountingProfile;
 import io.lumeo.cluster.metadata.files.FileMetadataTables;
+import io.lumeo.cluster.metadata.kv.KeyValueStore;
 import io.lumeo.cluster.metadata.restore.BackupRestoreState;
 import io.lumeo.cluster.metadata.space.ExtentAccounting;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -84,14 +85,18 @@ public final class ClusterMetadataTables {
 
   private final Map<String, ClusterVolumeRow> byName = new HashMap<>();
 
-  public ClusterMetadataTables(ExtentGeometry geometry, MetadataLimits limits) {
+  /// Whether they were read from a snapshot of release 0.1.0, which no file rows follow.
+  public boolean isMigrated;
+
+  public ClusterMetadataTables(
+      ExtentGeometry geometry, MetadataLimits limits, KeyValueStore store) {
     if (geometry.extentBlocks() > PackedReplicaState.MAX_BLOCKS) {
       throw new IllegalArgumentException(geometry + " has too many blocks in an extent");
     }
     this.geometry = geometry;
     this.limits = limits;
     accounting = new ExtentAccounting(geometry);
-    files = new FileMetadataTables(geometry);
+    files = new FileMetadataTables(geometry, store);
   }
 
   /// Returns the index of the command that is being applied.

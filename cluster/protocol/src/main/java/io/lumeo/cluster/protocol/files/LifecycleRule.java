@@ -54,20 +54,21 @@ public record LifecycleRule(
         : Optional.empty();
   }
 
-  /// Whether this rule removes a delete marker that is the only version of its path.
-  public boolean expiresDeleteMarker(FileVersion marker, Instant now) {
-    return (enabled && expiredDeleteMarkers && filter.matches(marker))
-        || isDue(expiration(marker), now);
+  /// Returns the time at which this rule removes a delete marker that is the only version of its
+  /// path.
+  public Optional<Instant> deleteMarkerExpiration(FileVersion marker) {
+    return enabled && expiredDeleteMarkers && filter.matches(marker)
+        ? Optional.of(Instant.EPOCH)
+        : expiration(marker);
   }
 
-  /// Whether this rule removes a noncurrent version.
+  /// Returns the time at which this rule removes a noncurrent version.
   ///
   /// @param newer the number of later noncurrent versions of the path
-  public boolean expiresNoncurrent(FileVersion file, Instant replacedAt, long newer, Instant now) {
-    return enabled
-        && newer >= newerNoncurrentVersions
-        && isDue(after(replacedAt, noncurrentDays), now)
-        && filter.matches(file);
+  public Optional<Instant> noncurrentExpiration(FileVersion file, Instant replacedAt, long newer) {
+    return enabled && newer >= newerNoncurrentVersions && filter.matches(file)
+        ? after(replacedAt, noncurrentDays)
+        : Optional.empty();
   }
 
   public boolean abortsUpload(MultipartUpload upload, Instant now) {

@@ -1,0 +1,108 @@
+package io.lumeo.cluster.consensus;
+
+import io.lumeo.cluster.protocol.LoopCaller;
+import io.lumeo.cluster.protocol.ReplicatedLog;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.io.UncheckedIOException;
+import java.util.Objects;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+
+/// The thread that applies the log and takes and loads snapshots, in order. It waits for the disk,
+/// so that the event loop need not. It holds no lock of Ratis, and so may run the loop's tasks.
+final class ApplyThread implements LoopCaller, AutoCloseable {
+  private static final long RECHECK_MILLIS = 100;
+
+  private final Executor loop;
+  private final Consumer<Throwable> onFailure;
+  private final ExecutorService executor;
+  private volatile boolean stopped;
+
+  /// @param onFailure called on an unchecked exception. A command may be half applied, so all later
+  ///   tasks fail
+  ApplyThread(String name, Executor loop, Consumer<Throwable> onFailure) {
+    this.loop = loop;
+    this.onFailure = onFailure;
+    executor = Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().name(name).factory());
+  }
+
+  <T> CompletableFuture<T> submit(ReplicatedLog.StateTask<T> task) {
+    var result = new CompletableFuture<T>();
+    try {
+      executor.execute(() -> execute(task, result));
+    } catch (RejectedExecutionException _) {
+      result.completeExceptionally(stoppedError());
+    }
+    return result;
+  }
+
+  /// Runs a task after all earlier ones, and waits for it.
+  <T> T await(ReplicatedLog.StateTask<T> task) throws IOException {
+    try {
+      return submit(task).get();
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof IOException failure ? failure : new IOException(e);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted while waiting for the state machine");
+    }
+  }
+
+  @Override
+  @SuppressWarnings("unchecked") // the task throws no other checked exception
+  public <T, E extends Exception> T call(Task<T, E> task) throws E {
+    var future = new FutureTask<>(task::run);
+    loop.execute(future);
+    while (!stopped) {
+      try {
+        return future.get(RECHECK_MILLIS, TimeUnit.MILLISECONDS);
+      } catch (ExecutionException e) {
+        if (e.getCause() instanceof Error error) {
+          throw error;
+        }
+        throw (E) e.getCause();
+      } catch (TimeoutException | InterruptedException _) {
+        // A loop that has stopped drops its tasks, so only `stopped` ends the wait.
+      }
+    }
+    throw new CancellationException();
+  }
+
+  @Override
+  public void close() {
+    stopped = true;
+    executor.shutdown();
+  }
+
+  private <T> void execute(ReplicatedLog.StateTask<T> task, CompletableFuture<T> result) {
+    try {
+      if (stopped) {
+        throw stoppedError();
+      }
+      result.complete(task.run(this));
+    } catch (IOException e) {
+      result.completeExceptionally(e);
+    } catch (RuntimeException | Error e) {
+      if (!stopped) {
+        stopped = true;
+        onFailure.accept(
+            e instanceof UncheckedIOException ? Objects.requireNonNull(e.getCause()) : e);
+      }
+      result.completeExceptionally(stoppedError());
+    }
+  }
+
+  private static IOException stoppedError() {
+    return new IOException("the state machine has stopped");
+  }
+}

@@ -1,0 +1,176 @@
+package io.lumeo.cluster.metadata;
+
+import io.lumeo.cluster.metadata.files.FileNamespaceReader;
+import io.lumeo.cluster.metadata.files.FileQueryExecutor;
+import io.lumeo.cluster.metadata.files.FileVersionRow;
+import io.lumeo.cluster.metadata.kv.KeyValueStore;
+import io.lumeo.cluster.protocol.files.FileListingPage;
+import io.lumeo.cluster.protocol.files.FileListingQuery;
+import io.lumeo.cluster.protocol.files.FileSpan;
+import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.cluster.protocol.files.MultipartUpload;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Function;
+
+/// Queries the paths, versions, spans and upload parts, each call at one point between two
+/// commands.
+///
+/// Every method may wait for the disk, and so must not be called on an event loop. It throws
+/// [java.io.UncheckedIOException] if the store fails. Thread-safe.
+public final class FileNamespace {
+  private static final int PAGE_SPANS = 128;
+  private static final int PAGE_PARTS = 1000;
+  private static final int PAGE_EXPIRY = 500;
+
+  /// Consecutive spans. [FileMetadataView#withSegments] adds their replicas.
+  ///
+  /// @param position of the first span in its file
+  public record Spans(long position, List<FileSpan> spans) {}
+
+  /// A version with its first spans.
+  public record LocatedVersion(FileVersion version, Spans spans) {}
+
+  /// The bytes that a version has in each segment.
+  public record VersionUsage(long id, String path, SortedMap<Long, Long> bytesBySegment) {}
+
+  /// Paths on which something may have expired.
+  ///
+  /// @param paths for [ClusterMetadataCommand.ExpirePaths]
+  /// @param currentPaths those whose current version is due
+  /// @param lastDueMillis with `lastId`, the end of this page in the index
+  public record ExpiryPage(
+      List<String> paths, List<String> currentPaths, long lastDueMillis, long lastId) {
+    /// The page before the first.
+    public static final ExpiryPage START = new ExpiryPage(List.of(), List.of(), 0, 0);
+  }
+
+  private final KeyValueStore store;
+
+  FileNamespace(KeyValueStore store) {
+    this.store = store;
+  }
+
+  /// Returns the latest version of a path, which may be a delete marker.
+  public Optional<FileVersion> head(String path) {
+    return read(reader -> reader.latest(path).map(row -> row.view(true)));
+  }
+
+  /// Like [#head], with the first page of spans.
+  public Optional<LocatedVersion> locateHead(String path) {
+    return read(reader ->
+        reader.latest(path).map(row -> new LocatedVersion(row.view(true), locate(reader, row, 0))));
+  }
+
+  public Optional<FileVersion> version(long id) {
+    return read(reader -> reader.version(id).map(reader::view));
+  }
+
+  public FileListingPage list(FileListingQuery query) {
+    return read(reader -> new FileQueryExecutor(reader, query).page());
+  }
+
+  /// Returns a page of a version's spans, from the one that contains a position.
+  public Optional<Spans> locate(long version, long position) {
+    return read(reader -> reader.version(version).map(row -> locate(reader, row, position)));
+  }
+
+  /// Returns a page of the spans of a segment that end after an offset.
+  public Spans spans(long segment, int fromOffset) {
+    return read(reader ->
+        new Spans(
+            0,
+            reader.segmentSpans(segment, fromOffset).limit(PAGE_SPANS).map(reader::span).toList()));
+  }
+
+  /// Returns a page of the parts of a multipart upload.
+  public List<MultipartUpload.Part> parts(long upload, int afterPart) {
+    return read(reader -> reader.parts(upload, afterPart).limit(PAGE_PARTS).toList());
+  }
+
+  /// Returns a page of the versions and delete markers, ascending by ID.
+  public List<VersionUsage> usage(long afterId, int limit) {
+    return read(reader ->
+        reader
+            .versionPaths(afterId)
+            .limit(limit)
+            .map(each ->
+                new VersionUsage(
+                    each.getKey(), each.getValue(), bytesBySegment(reader, each.getKey())))
+            .toList());
+  }
+
+  /// Returns the next page that is due. It visits no version that expires later.
+  public Optional<ExpiryPage> expiry(ExpiryPage previous, Instant now) {
+    return read(reader -> {
+      var due =
+          reader
+              .due(previous.lastDueMillis, previous.lastId, now.toEpochMilli())
+              .limit(PAGE_EXPIRY)
+              .toList();
+      var paths = due.stream().map(FileNamespaceReader.DueVersion::path).distinct().toList();
+      var current =
+          paths.stream()
+              .filter(path ->
+                  reader
+                      .current(path)
+                      .filter(row -> row.dueMillis() <= now.toEpochMilli())
+                      .isPresent())
+              .toList();
+      return due.isEmpty()
+          ? Optional.empty()
+          : Optional.of(
+              new ExpiryPage(paths, current, due.getLast().dueMillis(), due.getLast().id()));
+    });
+  }
+
+  /// See [KeyValueStore#isNearlyFull].
+  public boolean isNearlyFull() {
+    return store.isNearlyFull();
+  }
+
+  /// Returns the first files that have data in these segments. It may visit every file.
+  List<String> pathsIn(Set<Long> segments, int limit) {
+    return segments.isEmpty()
+        ? List.of()
+        : read(reader ->
+            reader
+                .allCurrent()
+                .filter(row ->
+                    !Collections.disjoint(segments, bytesBySegment(reader, row.id()).keySet()))
+                .limit(limit)
+                .map(FileVersionRow::path)
+                .toList());
+  }
+
+  private <T> T read(Function<FileNamespaceReader, T> query) {
+    KeyValueStore.Snapshot snapshot;
+    synchronized (store) {
+      snapshot = store.snapshot();
+    }
+    try (snapshot) {
+      return query.apply(new FileNamespaceReader(snapshot));
+    }
+  }
+
+  private static Spans locate(FileNamespaceReader reader, FileVersionRow row, long position) {
+    var page = reader.spansFrom(row.id(), position).limit(PAGE_SPANS).toList();
+    return new Spans(
+        page.isEmpty() ? row.sizeBytes() : page.getFirst().position(),
+        page.stream().map(each -> reader.span(each.ref().id())).toList());
+  }
+
+  private static SortedMap<Long, Long> bytesBySegment(FileNamespaceReader reader, long version) {
+    var bytes = new TreeMap<Long, Long>();
+    reader
+        .spans(version)
+        .forEach(ref ->
+            bytes.merge(reader.span(ref.id()).segment(), (long) ref.lengthBytes(), Long::sum));
+    return bytes;
+  }
+}

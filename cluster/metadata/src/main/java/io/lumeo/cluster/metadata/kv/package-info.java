@@ -1,0 +1,2 @@
+/// The ordered key-value store that holds the file namespace.
+package io.lumeo.cluster.metadata.kv;

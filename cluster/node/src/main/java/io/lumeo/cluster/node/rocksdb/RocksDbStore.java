@@ -1,0 +1,415 @@
+package io.lumeo.cluster.node.rocksdb;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.metadata.kv.KeyValueStore;
+import io.lumeo.cluster.protocol.LoopCaller;
+import io.lumeo.common.DurableFiles;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.ClosedChannelException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.Checkpoint;
+import org.rocksdb.Options;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.Slice;
+import org.rocksdb.Status;
+
+/// A [KeyValueStore] in RocksDB. Thread-safe.
+///
+/// The database is a disposable working copy without a write-ahead log. It starts empty or from
+/// hard links to a checkpoint, and the Raft log supplies the rest. It is created by the first
+/// write, so a cluster without files has none.
+public final class RocksDbStore implements KeyValueStore, Closeable {
+  /// The files that a checkpoint needs.
+  private static final String STATE_FILES = "{*.sst,CURRENT,MANIFEST-*[0-9][0-9]}";
+
+  /// Lists them with their sizes. RocksDB opens a truncated manifest as an older state.
+  private static final String CONTENTS = "CONTENTS";
+
+  private static final long MIN_FREE_BYTES = 256 << 20;
+
+  /// A call to the open database.
+  private interface Call<T> {
+    T run() throws RocksDBException;
+  }
+
+  private final Path database;
+
+  /// Exists from the detection of damage until the checkpoint has been verified.
+  private final Path damageMarker;
+
+  private final Consumer<Throwable> onFailure;
+  private final RocksDbOptions options;
+
+  /// Native calls hold the read lock, so that the database cannot be closed under them.
+  private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
+
+  private final Set<View> snapshots = ConcurrentHashMap.newKeySet();
+  private volatile View live = new View(null, null);
+  private boolean isClosed;
+
+  /// Creates an empty store.
+  ///
+  /// @param directory on the file system of the checkpoints; its content is replaced
+  /// @param onFailure called with the reason if a read or write fails; the process must restart
+  /// @throws StorageException.Unsupported if the native library cannot be loaded
+  public RocksDbStore(Path directory, Consumer<Throwable> onFailure) throws IOException {
+    this.database = directory.resolve("db");
+    this.damageMarker = directory.resolve("damaged");
+    this.onFailure = onFailure;
+    this.options = RocksDbOptions.create();
+  }
+
+  @Override
+  public byte @Nullable [] get(byte[] key) {
+    return live.get(key);
+  }
+
+  @Override
+  public List<Row> scan(byte[] from, byte[] to, int limit) {
+    return live.scan(from, to, limit);
+  }
+
+  @Override
+  public void put(byte[] key, byte[] value) {
+    var view = writable();
+    var _ =
+        view.call(() -> {
+          view.db().put(options.write, key, value);
+          return true;
+        });
+  }
+
+  @Override
+  public void delete(byte[] key) {
+    var view = writable();
+    var _ =
+        view.call(() -> {
+          view.db().delete(options.write, key);
+          return true;
+        });
+  }
+
+  @Override
+  public void clear() {
+    try {
+      exclusively(this::discard);
+    } catch (IOException e) {
+      throw fail(e);
+    }
+  }
+
+  @Override
+  public Snapshot snapshot() {
+    var view = live;
+    return view.db == null
+        ? view
+        : view.call(() -> {
+          var snapshot = new View(view.db, view.db().getSnapshot());
+          snapshots.add(snapshot);
+          return snapshot;
+        });
+  }
+
+  /// Compaction rewrites files that the last checkpoints still hold, so a quarter is kept free.
+  @Override
+  public boolean isNearlyFull() {
+    var view = live;
+    return view.db != null
+        && view.call(() ->
+            database.toFile().getUsableSpace()
+                < Math.max(
+                    MIN_FREE_BYTES, view.db().getLongProperty("rocksdb.live-sst-files-size") / 4));
+  }
+
+  /// Creates a durable directory with the current rows, or nothing if there is no database.
+  ///
+  /// @throws IOException if it cannot be written
+  public void checkpoint(Path target) throws IOException {
+    var view = live;
+    if (view.db == null) {
+      return;
+    }
+    try {
+      var _ =
+          view.locked(() -> {
+            try (var checkpoint = Checkpoint.create(view.db())) {
+              checkpoint.createCheckpoint(target.toString());
+              return true;
+            }
+          });
+    } catch (RocksDBException e) {
+      throw describe(e);
+    }
+    DurableFiles.write(target.resolve(CONTENTS), listContents(target));
+  }
+
+  /// Replaces the rows with those of a checkpoint, or with none if it does not exist.
+  ///
+  /// @throws StorageException.Damaged if the checkpoint is damaged
+  public void restore(Path checkpoint) throws IOException {
+    exclusively(() -> {
+      discard();
+      if (Files.exists(checkpoint)) {
+        requireComplete(checkpoint);
+        link(checkpoint);
+        open(options.existing);
+      }
+      if (Files.exists(damageMarker)) {
+        verifyChecksums(checkpoint);
+        Files.delete(damageMarker);
+      }
+    });
+  }
+
+  /// Reads all of a checkpoint. Damage counts as a failure of the store.
+  ///
+  /// @throws StorageException.Damaged if it is damaged
+  public void verify(Path checkpoint) throws IOException {
+    try {
+      verifyChecksums(checkpoint);
+    } catch (StorageException.Damaged e) {
+      var _ = fail(e);
+      throw e;
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    exclusively(() -> {
+      isClosed = true;
+      try (options) {
+        discard();
+      }
+    });
+  }
+
+  /// Opens all files at once, because the checkpoint may be deleted meanwhile.
+  private void verifyChecksums(Path checkpoint) throws IOException {
+    if (Files.exists(checkpoint)) {
+      requireComplete(checkpoint);
+      try (var own = RocksDbOptions.create();
+          var db = RocksDB.openReadOnly(own.existing, checkpoint.toString())) {
+        db.verifyChecksum();
+      } catch (RocksDBException e) {
+        throw describe(e);
+      }
+    }
+  }
+
+  private static void requireComplete(Path checkpoint) throws IOException {
+    var list = checkpoint.resolve(CONTENTS);
+    if (Files.notExists(list)
+        || !Arrays.equals(Files.readAllBytes(list), listContents(checkpoint))) {
+      throw new StorageException.Damaged(
+          "a file of the checkpoint %s is missing or has the wrong size".formatted(checkpoint));
+    }
+  }
+
+  private static byte[] listContents(Path checkpoint) throws IOException {
+    var lines = new TreeSet<String>();
+    try (var files = Files.newDirectoryStream(checkpoint, STATE_FILES)) {
+      for (var file : files) {
+        lines.add(file.getFileName() + " " + Files.size(file) + "\n");
+      }
+    }
+    return String.join("", lines).getBytes(StandardCharsets.UTF_8);
+  }
+
+  private View writable() {
+    if (live.db == null) {
+      try {
+        exclusively(() -> {
+          discard();
+          Files.createDirectories(database);
+          open(options.fresh);
+        });
+      } catch (IOException e) {
+        throw fail(e);
+      }
+    }
+    return live;
+  }
+
+  private void open(Options with) throws IOException {
+    if (isClosed) {
+      throw new ClosedChannelException();
+    }
+    try {
+      live = new View(RocksDB.open(with, database.toString()), null);
+    } catch (RocksDBException e) {
+      throw describe(e);
+    }
+  }
+
+  /// RocksDB never changes a table file, but appends to the others.
+  private void link(Path checkpoint) throws IOException {
+    Files.createDirectories(database);
+    try (var files = Files.newDirectoryStream(checkpoint, STATE_FILES)) {
+      for (var file : files) {
+        var copy = database.resolve(file.getFileName());
+        if (file.toString().endsWith(".sst")) {
+          Files.createLink(copy, file);
+        } else {
+          Files.copy(file, copy);
+        }
+      }
+    }
+  }
+
+  private void discard() throws IOException {
+    snapshots.forEach(View::close);
+    var old = live;
+    if (old.db != null) {
+      old.isValid = false;
+      old.db.close();
+    }
+    // After closing, reads must fail instead of finding nothing.
+    live = isClosed ? old : new View(null, null);
+    DurableFiles.deleteRecursively(database);
+  }
+
+  private void exclusively(LoopCaller.Action<IOException> action) throws IOException {
+    lock.writeLock().lock();
+    try {
+      action.run();
+    } finally {
+      lock.writeLock().unlock();
+    }
+  }
+
+  private UncheckedIOException fail(IOException failure) {
+    try {
+      if (failure instanceof StorageException.Damaged) {
+        Files.createDirectories(damageMarker);
+      }
+    } catch (IOException e) {
+      failure.addSuppressed(e);
+    }
+    onFailure.accept(failure);
+    return new UncheckedIOException(String.valueOf(failure.getMessage()), failure);
+  }
+
+  private IOException describe(RocksDBException failure) {
+    var status =
+        Objects.requireNonNullElse(
+            failure.getStatus(), new Status(Status.Code.IOError, null, null));
+    if (status.getSubCode() == Status.SubCode.NoSpace) {
+      return new StorageException.OutOfSpace(
+          "the disk of the file metadata in %s is full; free or add space, and restart this master"
+              .formatted(database));
+    }
+
+    return status.getCode() == Status.Code.Corruption
+        ? new StorageException.Damaged(
+            "the file metadata is damaged (%s); at its next start, this master recovers it from its log or from the other masters"
+                .formatted(failure.getMessage()),
+            failure)
+        : new StorageException.Failed(
+            "cannot access the file metadata (%s); check the disk, and restart this master"
+                .formatted(failure.getMessage()),
+            failure);
+  }
+
+  /// The database, or a snapshot of it. Without a database it is empty.
+  private final class View implements Snapshot {
+    private final @Nullable RocksDB db;
+    private final org.rocksdb.@Nullable Snapshot snapshot;
+    private volatile boolean isValid = true;
+
+    View(@Nullable RocksDB db, org.rocksdb.@Nullable Snapshot snapshot) {
+      this.db = db;
+      this.snapshot = snapshot;
+    }
+
+    @Override
+    public byte @Nullable [] get(byte[] key) {
+      return db == null
+          ? null
+          : call(
+                  () -> {
+                    try (var read = new ReadOptions()) {
+                      return Optional.ofNullable(db().get(read.setSnapshot(snapshot), key));
+                    }
+                  })
+              .orElse(null);
+    }
+
+    /// The upper bound keeps RocksDB from stepping over the tombstones beyond it.
+    @Override
+    public List<Row> scan(byte[] from, byte[] to, int limit) {
+      return db == null || limit == 0 || Arrays.compareUnsigned(from, to) >= 0
+          ? List.of()
+          : call(() -> {
+            try (var bound = new Slice(to);
+                var read = new ReadOptions();
+                var cursor =
+                    db().newIterator(read.setSnapshot(snapshot).setIterateUpperBound(bound))) {
+              var rows = new ArrayList<Row>();
+              for (cursor.seek(from); cursor.isValid(); cursor.next()) {
+                rows.add(new Row(cursor.key(), cursor.value()));
+                if (rows.size() == limit) {
+                  break;
+                }
+              }
+              cursor.status();
+              return rows;
+            }
+          });
+    }
+
+    @Override
+    public void close() {
+      lock.readLock().lock();
+      try {
+        if (snapshots.remove(this)) {
+          isValid = false;
+          db().releaseSnapshot(snapshot);
+        }
+      } finally {
+        lock.readLock().unlock();
+      }
+    }
+
+    RocksDB db() {
+      return Objects.requireNonNull(db);
+    }
+
+    <T> T call(Call<T> call) {
+      try {
+        return locked(call);
+      } catch (RocksDBException e) {
+        throw fail(describe(e));
+      }
+    }
+
+    <T> T locked(Call<T> call) throws RocksDBException {
+      lock.readLock().lock();
+      try {
+        if (!isValid) {
+          throw new UncheckedIOException(
+              "the file metadata has been replaced; try again", new ClosedChannelException());
+        }
+        return call.run();
+      } finally {
+        lock.readLock().unlock();
+      }
+    }
+  }
+}

@@ -1,0 +1,120 @@
+package io.lumeo.cluster.node.rocksdb;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.metadata.kv.KeyValueStore;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class RocksDbStoreTest extends KeyValueStoreContract {
+  private static final byte[] KEY = {1};
+
+  private final List<Throwable> failures = new ArrayList<>();
+  @TempDir private Path directory;
+  private RocksDbStore store;
+
+  @BeforeEach
+  void open() throws IOException {
+    store = new RocksDbStore(directory.resolve("work"), failures::add);
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    store.close();
+  }
+
+  @Override
+  KeyValueStore store() {
+    return store;
+  }
+
+  @Test
+  void checkpointOutlivesLaterWritesAndCanBeRestoredAgain() throws IOException {
+    var checkpoint = checkpoint();
+    var value = store.get(KEY);
+    for (int i = 0; i < 2; i++) {
+      store.delete(KEY);
+      store.checkpoint(directory.resolve("later-" + i));
+      store.restore(checkpoint);
+      assertThat(store.get(KEY)).isEqualTo(value);
+    }
+    store.verify(checkpoint);
+  }
+
+  @Test
+  void snapshotOfAReplacedDatabaseFailsWithoutACrash() throws IOException {
+    var checkpoint = checkpoint();
+    try (var snapshot = store.snapshot()) {
+      store.restore(checkpoint);
+      assertThatThrownBy(() -> snapshot.get(KEY)).isInstanceOf(UncheckedIOException.class);
+    }
+    assertThat(failures).isEmpty();
+  }
+
+  @Test
+  void damageIsReportedAndTheNextStartRejectsTheCheckpoint() throws IOException {
+    var checkpoint = checkpoint();
+    var table = find(checkpoint, "*.sst");
+    var bytes = Files.readAllBytes(table);
+    bytes[100] ^= 1;
+    Files.write(table, bytes);
+    store.restore(checkpoint);
+
+    assertThatThrownBy(() -> store.get(KEY)).hasMessageContaining(table.getFileName().toString());
+    assertThat(failures).singleElement().isInstanceOf(StorageException.Damaged.class);
+    close();
+    open();
+    assertThatThrownBy(() -> store.restore(checkpoint))
+        .isInstanceOf(StorageException.Damaged.class);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"*.sst", "CURRENT", "MANIFEST-*"})
+  void missingFileIsDamage(String glob) throws IOException {
+    var checkpoint = checkpoint();
+    Files.delete(find(checkpoint, glob));
+    assertThatThrownBy(() -> store.restore(checkpoint))
+        .isInstanceOf(StorageException.Damaged.class);
+  }
+
+  /// RocksDB takes it for an interrupted write, and opens an older state.
+  @Test
+  void truncatedManifestIsDamage() throws IOException {
+    var checkpoint = checkpoint();
+    try (var manifest =
+        FileChannel.open(find(checkpoint, "MANIFEST-*"), StandardOpenOption.WRITE)) {
+      manifest.truncate(manifest.size() - 10);
+    }
+    assertThatThrownBy(() -> store.restore(checkpoint))
+        .isInstanceOf(StorageException.Damaged.class);
+  }
+
+  private Path checkpoint() throws IOException {
+    var value = new byte[1000];
+    new Random(1).nextBytes(value);
+    store.put(KEY, value);
+    store.checkpoint(directory.resolve("checkpoint"));
+    return directory.resolve("checkpoint");
+  }
+
+  private static Path find(Path directory, String glob) throws IOException {
+    try (var files = Files.newDirectoryStream(directory, glob)) {
+      return files.iterator().next();
+    }
+  }
+}
