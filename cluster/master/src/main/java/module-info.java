@@ -7,4 +7,5 @@ module io.lumeo.cluster.master {
   requires static transitive org.jspecify;
 
   exports io.lumeo.cluster.master;
+  exports io.lumeo.cluster.master.server;
 }

@@ -92,16 +92,16 @@ final class PlantedFaults {
           fault(
               "linearizable reads",
               "a follower of another leader counts toward the quorum",
-              new Edit("master/leader/LeadershipVerifier", "node.equals(reply.leader())", "true")),
+              new Edit("master/term/LeadershipVerifier", "node.equals(reply.leader())", "true")),
           fault(
               "linearizable reads",
               "a read joins a round that began before it",
               new Edit(
-                  "master/leader/LeadershipVerifier",
+                  "master/term/LeadershipVerifier",
                   "waiting = new ArrayList<>(); probing = true;",
                   "probing = true;"),
               new Edit(
-                  "master/leader/LeadershipVerifier",
+                  "master/term/LeadershipVerifier",
                   "probing = false;",
                   "waiting = new ArrayList<>(); probing = false;")),
           fault(
@@ -321,16 +321,14 @@ final class PlantedFaults {
               "upgrade",
               "the leader logs a command that an old master cannot read",
               new Edit(
-                  "master/leader/ProposalBatcher",
+                  "master/term/ProposalBatcher",
                   "oldest.isBefore(settings.requiredVersion().apply(command))",
                   "false")),
           fault(
               "space",
               "garbage is never deleted",
               new Edit(
-                  "master/membership/DatanodeReconciler",
-                  "if (garbage.isEmpty()) {",
-                  "if (true) {")),
+                  "master/repair/DatanodeReconciler", "if (garbage.isEmpty()) {", "if (true) {")),
           fault(
               "space",
               "space used by thin extents is not counted as allocated",

@@ -8,9 +8,10 @@ import io.lumeo.cluster.datanode.MemoryExtentStore;
 import io.lumeo.cluster.datanode.MemoryMarkerStore;
 import io.lumeo.cluster.gateway.AttachedVolume;
 import io.lumeo.cluster.gateway.Gateway;
-import io.lumeo.cluster.master.Master;
 import io.lumeo.cluster.master.MasterMetadataBackup;
+import io.lumeo.cluster.master.MasterSettings;
 import io.lumeo.cluster.master.MasterStateMachine;
+import io.lumeo.cluster.master.server.Master;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.DatanodeMetadata;
 import io.lumeo.cluster.metadata.ExtentMetadata;
@@ -503,7 +504,7 @@ final class SimulatedCluster {
             peers,
             replicated,
             machine,
-            new Master.Settings(
+            new MasterSettings(
                 "simulated",
                 timings,
                 () -> oldestMaster.get(),

@@ -113,11 +113,12 @@ public final class MasterStateMachine implements ReplicatedLog.StateMachine {
     return saved;
   }
 
-  long leaderEpoch() {
+  public long leaderEpoch() {
     return leaderEpoch;
   }
 
-  static byte[] emptyEntry() {
+  /// Returns the entry that starts a leader epoch.
+  public static byte[] emptyEntry() {
     return new byte[Long.BYTES];
   }
 

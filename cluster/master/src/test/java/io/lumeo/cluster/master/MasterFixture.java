@@ -3,7 +3,7 @@ package io.lumeo.cluster.master;
 import static io.lumeo.testing.ScriptedNetwork.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cluster.master.leader.LeaderTermContext;
+import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ClusterMetadataCommandCodec;
 import io.lumeo.cluster.protocol.Ack;
@@ -58,9 +58,9 @@ public final class MasterFixture {
     log = new SimulatedReplicatedLog(clock, random, network, List.of(member));
     var raft = log.start(member, loop, machine);
     passMillis(200);
-    long tenure = (Long) await(raft.propose(MasterStateMachine.emptyEntry()));
+    long leaderEpoch = (Long) await(raft.propose(MasterStateMachine.emptyEntry()));
     var settings =
-        new Master.Settings(
+        new MasterSettings(
             "cluster",
             ClusterTimeouts.STANDARD,
             () -> ProtocolVersion.CURRENT,
@@ -73,7 +73,7 @@ public final class MasterFixture {
             raft,
             machine.state(),
             settings,
-            tenure);
+            leaderEpoch);
     for (var node : List.of("a", "b", "c")) {
       network.listen(node, loop, (_, request) -> answer(node, request));
       await(term.commit(new ClusterMetadataCommand.ReportDatanode(status(node, 1), 0, List.of())));

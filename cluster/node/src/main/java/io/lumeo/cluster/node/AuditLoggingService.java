@@ -1,7 +1,7 @@
 package io.lumeo.cluster.node;
 
-import io.lumeo.cluster.master.Master;
 import io.lumeo.cluster.master.MasterStateMachine;
+import io.lumeo.cluster.master.server.Master;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterFileRequest;

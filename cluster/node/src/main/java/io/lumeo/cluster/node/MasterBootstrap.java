@@ -9,8 +9,9 @@ import io.lumeo.cluster.api.ErasureCodingRoutes;
 import io.lumeo.cluster.api.FileMetadataRoutes;
 import io.lumeo.cluster.api.NodeRoutes;
 import io.lumeo.cluster.api.RaftRoutes;
-import io.lumeo.cluster.master.Master;
+import io.lumeo.cluster.master.MasterSettings;
 import io.lumeo.cluster.master.MasterStateMachine;
+import io.lumeo.cluster.master.server.Master;
 import io.lumeo.cluster.metadata.ClusterMetadataCommandCodec;
 import io.lumeo.cluster.network.CertificateAuthority;
 import io.lumeo.cluster.network.CertificateRenewer;
@@ -74,7 +75,7 @@ final class MasterBootstrap implements NodeHealthReporter {
     var log = node.register(raft.log());
     var versions = new PeerVersionTracker(loop, network, log, node.onFatal());
     var own =
-        new Master.Settings(
+        new MasterSettings(
             credentials.clusterUuid(),
             configuration.timings(),
             versions::minMasterVersion,

@@ -2,8 +2,9 @@ package io.lumeo.benchmarks.scale;
 
 import io.lumeo.benchmarks.BenchmarkResult;
 import io.lumeo.benchmarks.Medians;
-import io.lumeo.cluster.master.Master;
+import io.lumeo.cluster.master.MasterSettings;
 import io.lumeo.cluster.master.MasterStateMachine;
+import io.lumeo.cluster.master.server.Master;
 import io.lumeo.cluster.metadata.ClusterMetadataCommandCodec;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
@@ -80,7 +81,7 @@ final class RequestCostBenchmark {
         new SimulatedReplicatedLog(clock, random, network, List.of(member))
             .start(member, loop, new UnsavedStateMachine(machine));
     var settings =
-        new Master.Settings(
+        new MasterSettings(
             "cluster",
             ClusterTimeouts.STANDARD,
             () -> ProtocolVersion.CURRENT,

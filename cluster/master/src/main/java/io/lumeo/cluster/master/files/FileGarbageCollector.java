@@ -2,8 +2,9 @@ package io.lumeo.cluster.master.files;
 
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
-import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTermContext;
+import io.lumeo.cluster.master.term.ClusterClock;
+import io.lumeo.cluster.master.term.ClusterFutures;
+import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.FileMetadataView;
 import io.lumeo.cluster.metadata.FileNamespace;
@@ -43,6 +44,7 @@ final class FileGarbageCollector {
   private static final Duration IDLE_SEAL_TIMEOUT = Duration.ofHours(1);
 
   private final LeaderTermContext term;
+  private final ClusterClock clock;
   private final FileSegmentAllocator allocator;
   private final FileQueryRunner queries;
 
@@ -57,9 +59,13 @@ final class FileGarbageCollector {
   private long scans;
 
   FileGarbageCollector(
-      LeaderTermContext term, FileSegmentAllocator allocator, FileQueryRunner queries) {
+      LeaderTermContext term,
+      ClusterClock clock,
+      FileSegmentAllocator allocator,
+      FileQueryRunner queries) {
     this.queries = queries;
     this.term = term;
+    this.clock = clock;
     this.allocator = allocator;
   }
 
@@ -134,7 +140,7 @@ final class FileGarbageCollector {
   private void advanceScans(CompletableFuture<Ack> done) {
     if (files().hasPendingScans()) {
       term.onComplete(
-          term.commit(new ClusterMetadataCommand.AdvanceFileScans(term.clock().now().latest())),
+          term.commit(new ClusterMetadataCommand.AdvanceFileScans(clock.now().latest())),
           _ -> advanceScans(done),
           done::completeExceptionally);
     } else {
@@ -149,7 +155,7 @@ final class FileGarbageCollector {
   }
 
   private void expireAfter(FileNamespace.ExpiryPage previous, CompletableFuture<Ack> done) {
-    var time = term.clock().now();
+    var time = clock.now();
     if (!time.isTrusted()) {
       done.complete(Ack.OK);
       return;
@@ -168,7 +174,7 @@ final class FileGarbageCollector {
   }
 
   private CompletableFuture<Ack> expirePage(FileNamespace.ExpiryPage page) {
-    var at = term.clock().now().earliest();
+    var at = clock.now().earliest();
     var old =
         page.paths().stream()
             .gather(Gatherers.windowFixed(PATHS_PER_COMMAND))
@@ -180,7 +186,7 @@ final class FileGarbageCollector {
   }
 
   private CompletableFuture<Ack> abortIdleUploads() {
-    var time = term.clock().now();
+    var time = clock.now();
     var uploads = time.isTrusted() ? files().idleUploads(time.wall()) : List.<Long>of();
     return proposeAll(
         uploads.stream().map(id -> new ClusterFileChange.AbortUpload(id, true)).toList());
@@ -227,7 +233,7 @@ final class FileGarbageCollector {
   /// A date far in the future came from a wrong clock, and must not postpone the encoding.
   private boolean isIdleAwaitingEncoding(FileMetadataView.UnsealedSegment unsealed) {
     return unsealed.segment().redundancy().erasureCoding() != null
-        && Duration.between(unsealed.writtenAt(), term.clock().now().latest())
+        && Duration.between(unsealed.writtenAt(), clock.now().latest())
                 .abs()
                 .compareTo(IDLE_SEAL_TIMEOUT)
             > 0;
@@ -238,7 +244,7 @@ final class FileGarbageCollector {
   }
 
   private CompletableFuture<Ack> propose(ClusterFileChange change) {
-    return propose(new ClusterMetadataCommand.ChangeFiles(0, change, term.clock().timeOf(change)));
+    return propose(new ClusterMetadataCommand.ChangeFiles(0, change, clock.timeOf(change)));
   }
 
   /// Ignores rejections, which only mean that a concurrent change won, or that an upgrade is

@@ -1,6 +1,5 @@
 package io.lumeo.cluster.master.files;
 
-import io.lumeo.cluster.master.repair.ReplicaRepairer;
 import io.lumeo.cluster.metadata.FileMetadataView;
 import io.lumeo.cluster.metadata.FileNamespace;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
@@ -13,6 +12,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongPredicate;
 
 /// Evaluates the health of files from the availability of their replicas and fragments. Use one
 /// instance per request.
@@ -27,12 +27,12 @@ final class FileHealthEvaluator {
   private static final SegmentHealth COMPACTED = new SegmentHealth(State.HEALTHY, false, List.of());
 
   private final FileMetadataView files;
-  private final ReplicaRepairer repairer;
+  private final LongPredicate isExtentLost;
   private final Map<Long, SegmentHealth> segments = new HashMap<>();
 
-  FileHealthEvaluator(FileMetadataView files, ReplicaRepairer repairer) {
+  FileHealthEvaluator(FileMetadataView files, LongPredicate isExtentLost) {
     this.files = files;
-    this.repairer = repairer;
+    this.isExtentLost = isExtentLost;
   }
 
   ClusterFileHealth evaluate(FileNamespace.VersionUsage file) {
@@ -85,7 +85,7 @@ final class FileHealthEvaluator {
   }
 
   private long upReplicas(ExtentMapEntry extent) {
-    return repairer.isLost(extent.pid())
+    return isExtentLost.test(extent.pid())
         ? 0
         : extent.current().stream().filter(replica -> !replica.down()).count();
   }

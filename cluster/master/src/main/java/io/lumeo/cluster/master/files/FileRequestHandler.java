@@ -3,10 +3,11 @@ package io.lumeo.cluster.master.files;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
-import io.lumeo.cluster.master.leader.ClusterStatusBuilder;
-import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.master.repair.ErasureCodingScheduler;
 import io.lumeo.cluster.master.repair.ReplicaRepairer;
+import io.lumeo.cluster.master.repair.WaitReasons;
+import io.lumeo.cluster.master.term.ClusterClock;
+import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.FileMetadataView;
 import io.lumeo.cluster.metadata.FileNamespace;
@@ -32,6 +33,7 @@ public final class FileRequestHandler {
   }
 
   private final LeaderTermContext term;
+  private final ClusterClock clock;
   private final FileQueryRunner queries;
   private final FileSegmentAllocator allocator;
   private final FileGarbageCollector collector;
@@ -39,13 +41,17 @@ public final class FileRequestHandler {
   private final ReplicaRepairer repairer;
 
   public FileRequestHandler(
-      LeaderTermContext term, ErasureCodingScheduler erasureCoding, ReplicaRepairer repairer) {
+      LeaderTermContext term,
+      ClusterClock clock,
+      ErasureCodingScheduler erasureCoding,
+      ReplicaRepairer repairer) {
     this.term = term;
+    this.clock = clock;
     this.erasureCoding = erasureCoding;
     this.repairer = repairer;
-    allocator = new FileSegmentAllocator(term, repairer);
+    allocator = new FileSegmentAllocator(term, clock, repairer::isLost);
     queries = new FileQueryRunner(term.loop(), term.state().namespace());
-    collector = new FileGarbageCollector(term, allocator, queries);
+    collector = new FileGarbageCollector(term, clock, allocator, queries);
     if (!term.state().files().isEmpty()) {
       collector.start();
       erasureCoding.start();
@@ -79,16 +85,14 @@ public final class FileRequestHandler {
           query(files -> files.usage(id - 1, 1).stream().filter(it -> it.id() == id).findAny())
               .thenCompose(usage ->
                   execute(files ->
-                      new FileHealthEvaluator(files, repairer)
+                      new FileHealthEvaluator(files, repairer::isLost)
                           .evaluate(usage.orElseThrow(() -> FileVersion.notFound(id)))));
       case ClusterFileRequest.ListUnhealthyFiles(var after) ->
           query(files -> files.usage(after, FileHealthEvaluator.VERSIONS_PER_PAGE))
-              .thenApply(page -> new FileHealthEvaluator(files(), repairer).listUnhealthy(page));
+              .thenApply(
+                  page -> new FileHealthEvaluator(files(), repairer::isLost).listUnhealthy(page));
       case ClusterFileRequest.GetErasureCodingStatus _ ->
-          read(_ ->
-              term.state()
-                  .stripes()
-                  .status(ClusterStatusBuilder.countByReason(erasureCoding.waitReasons())));
+          read(_ -> term.state().stripes().status(WaitReasons.count(erasureCoding.waitReasons())));
       case ClusterFileRequest.SealForEncoding _ -> collector.sealForEncoding();
       case ClusterFileRequest.RepairFragment(var pid) -> repairer.repairFragment(pid);
       case ClusterFileRequest.AllocateSegment take ->
@@ -113,7 +117,7 @@ public final class FileRequestHandler {
 
   private CompletableFuture<ClusterFileRequest.ChangeReply> change(
       long id, ClusterFileChange change) {
-    if (term.clock().isFarAhead() && term.state().files().startsComplianceRetention(change)) {
+    if (clock.isFarAhead() && term.state().files().startsComplianceRetention(change)) {
       return ClusterException.failure(
           ClusterException.Code.REFUSED,
           "cannot apply the bucket's default retention, which is irreversible: the leader's clock has jumped ahead",
@@ -131,7 +135,7 @@ public final class FileRequestHandler {
           "the metadata disk of master %s is nearly full; free or add space on every master, or permanently delete files"
               .formatted(term.log().status().self()));
     }
-    var at = term.clock().timeOf(change);
+    var at = clock.timeOf(change);
     return term.propose(new ClusterMetadataCommand.ChangeFiles(id, change, at))
         .thenApply(
             applied -> new ClusterFileRequest.ChangeReply(applied.pid(), at, applied.file()));

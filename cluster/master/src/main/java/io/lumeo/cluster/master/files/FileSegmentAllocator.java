@@ -2,8 +2,8 @@ package io.lumeo.cluster.master.files;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.lumeo.cluster.master.leader.LeaderTermContext;
-import io.lumeo.cluster.master.repair.ReplicaRepairer;
+import io.lumeo.cluster.master.term.ClusterClock;
+import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.ReplicaLocation;
@@ -11,21 +11,24 @@ import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongPredicate;
 
 /// Assigns each segment to one writer or compactor at a time. This only avoids contention and
 /// duplicate work: safety relies on leases and the state machine.
 final class FileSegmentAllocator {
   private final LeaderTermContext term;
-  private final ReplicaRepairer repairer;
+  private final ClusterClock clock;
+  private final LongPredicate isExtentLost;
 
   /// The expiry time of each segment's assignment, in nanoseconds.
   private final Map<Long, Long> writerDeadlines = new HashMap<>();
 
   private final Map<Long, Long> compactorDeadlines = new HashMap<>();
 
-  FileSegmentAllocator(LeaderTermContext term, ReplicaRepairer repairer) {
+  FileSegmentAllocator(LeaderTermContext term, ClusterClock clock, LongPredicate isExtentLost) {
     this.term = term;
-    this.repairer = repairer;
+    this.clock = clock;
+    this.isExtentLost = isExtentLost;
   }
 
   /// Prefers a segment left by an earlier writer, so that short-lived writers share segments.
@@ -39,15 +42,14 @@ final class FileSegmentAllocator {
           && segment.slot().current().stream().noneMatch(ReplicaLocation::down)
           && (segment.slot().generation() == 0
               || segment.slot().current().size() >= segment.redundancy().counts().minReplicas())
-          && !repairer.isLost(segment.slot().pid())
+          && !isExtentLost.test(segment.slot().pid())
           && !request.avoid().contains(segment.id())
           && !isReserved(segment.id())) {
         return completedFuture(reserve(segment.id()));
       }
     }
     var create = new ClusterFileChange.CreateSegment(request.redundancy());
-    return term.propose(
-            new ClusterMetadataCommand.ChangeFiles(0, create, term.clock().now().latest()))
+    return term.propose(new ClusterMetadataCommand.ChangeFiles(0, create, clock.now().latest()))
         .thenApply(applied -> reserve(applied.commandIndex()));
   }
 

@@ -3,16 +3,18 @@ package io.lumeo.cluster.master.leader;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.lumeo.cluster.master.lease.VolumeChangeCoordinator;
 import io.lumeo.cluster.master.membership.MembershipManager;
-import io.lumeo.cluster.master.membership.NodeEnrollmentService;
 import io.lumeo.cluster.master.repair.Rebalancer;
+import io.lumeo.cluster.master.repair.SpaceScanScheduler;
 import io.lumeo.cluster.master.repair.VolumeSalvageService;
 import io.lumeo.cluster.master.restore.BackupRequestHandler;
+import io.lumeo.cluster.master.term.ClusterFutures;
+import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.SpaceAccountingProfile;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -28,13 +30,13 @@ import java.util.function.Supplier;
 /// they see the latest state.
 public final class AdminRequestHandler {
   private static final int MAX_PAGE_SIZE = 10_000;
-  private static final int MAX_TOKEN_DAYS = 3650;
 
   private interface StateQuery<R> {
     R execute() throws ClusterException;
   }
 
   private final LeaderTermContext term;
+  private final TrustServices trust;
   private final ClusterState state;
   private final VolumeChangeCoordinator changeCoordinator;
   private final VolumeSalvageService salvageService;
@@ -46,6 +48,7 @@ public final class AdminRequestHandler {
 
   AdminRequestHandler(
       LeaderTermContext term,
+      TrustServices trust,
       VolumeChangeCoordinator changeCoordinator,
       VolumeSalvageService salvageService,
       MembershipManager membership,
@@ -54,6 +57,7 @@ public final class AdminRequestHandler {
       Rebalancer rebalancer,
       Supplier<ClusterStatus> status) {
     this.term = term;
+    this.trust = trust;
     this.state = term.state();
     this.changeCoordinator = changeCoordinator;
     this.salvageService = salvageService;
@@ -91,30 +95,17 @@ public final class AdminRequestHandler {
       case ClusterAdminRequest.Rebalance(var running) -> rebalancer.setRunning(running);
       case ClusterAdminRequest.LimitRepair(var bytesPerSecond) ->
           rebalancer.setLimit(bytesPerSecond);
-      case ClusterAdminRequest.Revoke(var peer) -> new NodeEnrollmentService(term).revoke(peer);
+      case ClusterAdminRequest.Revoke(var peer) -> trust.enrollment().revoke(peer);
       case ClusterAdminRequest.GetLeader _ -> CompletableFuture.completedFuture(leader(term.log()));
       case ClusterAdminRequest.ListEnrolledPeers(var known) ->
-          completedFuture(new NodeEnrollmentService(term).list(known));
-      case ClusterAdminRequest.CertificateRequest<?> it -> term.certificates().handle(it);
-      case ClusterAdminRequest.GetTime _ -> completedFuture(term.clock().now());
-      case ClusterAdminRequest.AcceptClock(var wall) -> term.clock().accept(wall);
-      case ClusterAdminRequest.AddToken token -> addToken(term, token);
+          completedFuture(trust.enrollment().list(known));
+      case ClusterAdminRequest.CertificateRequest<?> it -> trust.certificates().handle(it);
+      case ClusterAdminRequest.GetTime _ -> completedFuture(trust.clock().now());
+      case ClusterAdminRequest.AcceptClock(var wall) -> trust.clock().accept(wall);
+      case ClusterAdminRequest.AddToken token -> trust.enrollment().addToken(token);
       case ClusterAdminRequest.BackupRequest<?> backupRequest ->
           backupHandler.handle(backupRequest);
     };
-  }
-
-  public static CompletableFuture<Ack> addToken(
-      LeaderTermContext term, ClusterAdminRequest.AddToken token) {
-    if (!token.validFor().isPositive() || token.validFor().toDays() > MAX_TOKEN_DAYS) {
-      return ClusterException.failure(
-          Code.INVALID,
-          "the token lifetime must be positive and at most %d days, for example 1h"
-              .formatted(MAX_TOKEN_DAYS));
-    }
-    var expires = term.clock().refresh().wall().plus(token.validFor());
-    return term.commit(
-        new ClusterMetadataCommand.AddToken(token.secretHash(), token.role(), expires));
   }
 
   public static ClusterAdminRequest.VolumePage volumes(

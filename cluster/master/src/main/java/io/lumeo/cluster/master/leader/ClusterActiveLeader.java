@@ -2,34 +2,38 @@ package io.lumeo.cluster.master.leader;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.lumeo.cluster.master.Master;
+import io.lumeo.cluster.master.MasterSettings;
 import io.lumeo.cluster.master.files.FileRequestHandler;
 import io.lumeo.cluster.master.lease.ExtentOpenBarrier;
 import io.lumeo.cluster.master.lease.ExtentOpener;
 import io.lumeo.cluster.master.lease.ExtentQuiesceCoordinator;
 import io.lumeo.cluster.master.lease.ExtentRecoveryManager;
-import io.lumeo.cluster.master.lease.GatewayRegistry;
 import io.lumeo.cluster.master.lease.LeaseManager;
-import io.lumeo.cluster.master.lease.OutOfSpaceHandler;
-import io.lumeo.cluster.master.lease.ReplicaFencer;
+import io.lumeo.cluster.master.lease.VolumeChangeCoordinator;
 import io.lumeo.cluster.master.membership.DuplicateDatanodeDetector;
 import io.lumeo.cluster.master.membership.EvictionTracker;
 import io.lumeo.cluster.master.membership.FailureDetector;
+import io.lumeo.cluster.master.membership.GatewayRegistry;
 import io.lumeo.cluster.master.membership.LargePacketProber;
 import io.lumeo.cluster.master.membership.MaintenanceModeMonitor;
 import io.lumeo.cluster.master.membership.MembershipManager;
-import io.lumeo.cluster.master.membership.ReplicaReportManager;
 import io.lumeo.cluster.master.membership.SaturationTracker;
 import io.lumeo.cluster.master.repair.ErasureCodingScheduler;
+import io.lumeo.cluster.master.repair.OutOfSpaceHandler;
 import io.lumeo.cluster.master.repair.Rebalancer;
 import io.lumeo.cluster.master.repair.RepairScheduler;
 import io.lumeo.cluster.master.repair.ReplicaMover;
 import io.lumeo.cluster.master.repair.ReplicaRepairer;
-import io.lumeo.cluster.master.repair.ResyncCoordinator;
+import io.lumeo.cluster.master.repair.ReplicaReportManager;
+import io.lumeo.cluster.master.repair.SpaceScanScheduler;
 import io.lumeo.cluster.master.repair.VolumeSalvageService;
+import io.lumeo.cluster.master.replica.ReplicaFencer;
+import io.lumeo.cluster.master.replica.ResyncCoordinator;
 import io.lumeo.cluster.master.restore.BackupRequestHandler;
 import io.lumeo.cluster.master.restore.MasterMetadataRollbackDetector;
 import io.lumeo.cluster.master.restore.OrphanExtentTracker;
+import io.lumeo.cluster.master.term.ClusterFutures;
+import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -67,13 +71,14 @@ final class ClusterActiveLeader {
 
   ClusterActiveLeader(
       LeaderTermContext term,
-      Master.Settings settings,
+      TrustServices trust,
+      MasterSettings settings,
       GatewayRegistry gatewayRegistry,
       MembershipManager membership,
       MasterMetadataRollbackDetector rollbackDetector,
       DuplicateDatanodeDetector duplicateDetector) {
     this.term = term;
-    term.schedulePeriodic(term.timings().scan(), term.clock()::refresh);
+    term.schedulePeriodic(term.timings().scan(), trust.clock()::refresh);
     detector = new FailureDetector(term);
     this.gatewayRegistry = gatewayRegistry;
     this.rollbackDetector = rollbackDetector;
@@ -96,8 +101,8 @@ final class ClusterActiveLeader {
     var repair = new RepairScheduler(term, detector, mover, extentOpener.blockedWrites()::extents);
     var scanScheduler = new SpaceScanScheduler(term, reportManager);
     var rebalancer = new Rebalancer(term, mover, repair, reportManager, scanScheduler);
-    var erasureCoding = new ErasureCodingScheduler(term);
-    files = new FileRequestHandler(term, erasureCoding, repairer);
+    var erasureCoding = new ErasureCodingScheduler(term, trust.clock());
+    files = new FileRequestHandler(term, trust.clock(), erasureCoding, repairer);
 
     orphanTracker = new OrphanExtentTracker(term);
     var backupHandler = new BackupRequestHandler(term, drainCoordinator, orphanTracker);
@@ -118,10 +123,12 @@ final class ClusterActiveLeader {
             backupHandler,
             new MaintenanceModeMonitor(term),
             duplicateDetector);
-    var changeCoordinator = new VolumeChangeCoordinator(term, drainCoordinator, leaseManager);
+    var changeCoordinator =
+        new VolumeChangeCoordinator(term, trust.clock(), drainCoordinator, leaseManager);
     adminHandler =
         new AdminRequestHandler(
             term,
+            trust,
             changeCoordinator,
             new VolumeSalvageService(term, detector, repairer, changeCoordinator),
             membership,

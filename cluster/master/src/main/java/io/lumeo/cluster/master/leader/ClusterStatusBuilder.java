@@ -1,12 +1,12 @@
 package io.lumeo.cluster.master.leader;
 
-import io.lumeo.cluster.master.Master;
+import io.lumeo.cluster.master.MasterSettings;
 import io.lumeo.cluster.master.lease.BlockedWriteTracker;
 import io.lumeo.cluster.master.lease.ExtentRecoveryManager;
-import io.lumeo.cluster.master.lease.GatewayRegistry;
 import io.lumeo.cluster.master.membership.DuplicateDatanodeDetector;
 import io.lumeo.cluster.master.membership.EvictionTracker;
 import io.lumeo.cluster.master.membership.FailureDetector;
+import io.lumeo.cluster.master.membership.GatewayRegistry;
 import io.lumeo.cluster.master.membership.LargePacketProber;
 import io.lumeo.cluster.master.membership.MaintenanceModeMonitor;
 import io.lumeo.cluster.master.membership.SaturationTracker;
@@ -15,6 +15,7 @@ import io.lumeo.cluster.master.repair.Rebalancer;
 import io.lumeo.cluster.master.repair.RepairScheduler;
 import io.lumeo.cluster.master.repair.ReplicaMover;
 import io.lumeo.cluster.master.repair.ReplicaRepairer;
+import io.lumeo.cluster.master.repair.WaitReasons;
 import io.lumeo.cluster.master.restore.BackupRequestHandler;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.ExtentMetadata;
@@ -29,7 +30,6 @@ import io.lumeo.cluster.protocol.status.DatanodeStats;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.problem.Problem;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -58,7 +58,7 @@ public final class ClusterStatusBuilder {
       MaintenanceModeMonitor maintenance,
       DuplicateDatanodeDetector duplicates) {}
 
-  private final Master.Settings settings;
+  private final MasterSettings settings;
   private final ClusterState state;
   private final ReplicatedLog.RaftStatus masters;
   private final List<ClusterStatus.DatanodeInfo> datanodes;
@@ -68,7 +68,7 @@ public final class ClusterStatusBuilder {
   private List<DatanodeStats> datanodeStats = List.of();
 
   public ClusterStatusBuilder(
-      Master.Settings settings, ClusterState state, ReplicatedLog.RaftStatus masters) {
+      MasterSettings settings, ClusterState state, ReplicatedLog.RaftStatus masters) {
     this.settings = settings;
     this.state = state;
     this.masters = masters;
@@ -127,7 +127,8 @@ public final class ClusterStatusBuilder {
     leader.duplicates().problems().forEach(problems::add);
     problems.addAll(leader.prober().problems());
     masters.silent().forEach(node -> problems.add(ClusterProblemFactory.masterDown(node)));
-    for (var wait : countByReason(Stream.concat(repairer.waitReasons(), repair.blockReasons()))) {
+    for (var wait :
+        WaitReasons.count(Stream.concat(repairer.waitReasons(), repair.blockReasons()))) {
       problems.add(ClusterProblemFactory.repairBlocked(wait.extents(), wait.reason()));
     }
     datanodes.forEach(this::checkDatanode);
@@ -137,7 +138,7 @@ public final class ClusterStatusBuilder {
             ClusterProblemFactory.heartbeatsMissing(datanode.status().node(), masters.self()));
       }
     }
-    for (var wait : countByReason(leader.erasureCoding().waitReasons())) {
+    for (var wait : WaitReasons.count(leader.erasureCoding().waitReasons())) {
       problems.add(ClusterProblemFactory.erasureCodingBlocked(wait.extents(), wait.reason()));
     }
     checkZones();
@@ -155,7 +156,7 @@ public final class ClusterStatusBuilder {
     problems.addAll(leader.evictions().problems());
     checkSaturation(leader.saturation().datanodes());
     var waiting =
-        countByReason(
+        WaitReasons.count(
             Stream.of(
                     repairer.waitReasons(), repair.waitReasons(), leader.rebalancer().waitReasons())
                 .flatMap(reasons -> reasons));
@@ -301,13 +302,5 @@ public final class ClusterStatusBuilder {
         List.copyOf(problems),
         List.of(),
         datanodeStats);
-  }
-
-  public static List<ClusterStatus.WaitReason> countByReason(Stream<String> reasons) {
-    var counts = new LinkedHashMap<String, Integer>();
-    reasons.forEach(reason -> counts.merge(reason, 1, Integer::sum));
-    return counts.entrySet().stream()
-        .map(it -> new ClusterStatus.WaitReason(it.getValue(), it.getKey()))
-        .toList();
   }
 }

@@ -2,12 +2,13 @@ package io.lumeo.cluster.master.leader;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.lumeo.cluster.master.Master;
-import io.lumeo.cluster.master.lease.GatewayRegistry;
+import io.lumeo.cluster.master.MasterSettings;
 import io.lumeo.cluster.master.membership.DuplicateDatanodeDetector;
+import io.lumeo.cluster.master.membership.GatewayRegistry;
 import io.lumeo.cluster.master.membership.MembershipManager;
-import io.lumeo.cluster.master.membership.NodeEnrollmentService;
 import io.lumeo.cluster.master.restore.MasterMetadataRollbackDetector;
+import io.lumeo.cluster.master.term.LeaderRole;
+import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.metadata.RollbackMarkerStore;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -31,7 +32,8 @@ import org.jspecify.annotations.Nullable;
 /// needed to diagnose and resolve the problem.
 public final class SafeModeLeaderRole implements LeaderRole {
   private final LeaderTermContext term;
-  private final Master.Settings settings;
+  private final TrustServices trust;
+  private final MasterSettings settings;
   private final RollbackMarkerStore markers;
   private final MasterMetadataRollbackDetector rollbackDetector;
   private final DuplicateDatanodeDetector duplicateDetector;
@@ -41,8 +43,10 @@ public final class SafeModeLeaderRole implements LeaderRole {
   private @Nullable ClusterActiveLeader leader;
 
   /// @param confirmed whether this process already knows that its state is current
-  public SafeModeLeaderRole(LeaderTermContext term, Master.Settings settings, boolean confirmed) {
+  public SafeModeLeaderRole(
+      LeaderTermContext term, TrustServices trust, MasterSettings settings, boolean confirmed) {
     this.term = term;
+    this.trust = trust;
     this.settings = settings;
     markers = new RollbackMarkerStore(term.state());
     duplicateDetector = new DuplicateDatanodeDetector(term);
@@ -52,11 +56,6 @@ public final class SafeModeLeaderRole implements LeaderRole {
     if (confirmed && markers.witness().isEmpty()) {
       startServing();
     }
-  }
-
-  @Override
-  public LeaderTermContext term() {
-    return term;
   }
 
   @Override
@@ -79,8 +78,8 @@ public final class SafeModeLeaderRole implements LeaderRole {
   private Record withDateProblems(Record reply) {
     return reply instanceof ClusterStatus status
         ? status
-            .withAddedProblems(term.certificates().problems())
-            .withAddedProblems(term.clock().problem().stream().toList())
+            .withAddedProblems(trust.certificates().problems())
+            .withAddedProblems(trust.clock().problem().stream().toList())
         : reply;
   }
 
@@ -91,7 +90,13 @@ public final class SafeModeLeaderRole implements LeaderRole {
   private void startServing() {
     leader =
         new ClusterActiveLeader(
-            term, settings, gatewayRegistry, membership, rollbackDetector, duplicateDetector);
+            term,
+            trust,
+            settings,
+            gatewayRegistry,
+            membership,
+            rollbackDetector,
+            duplicateDetector);
     term.signalWaiters();
   }
 
@@ -109,12 +114,12 @@ public final class SafeModeLeaderRole implements LeaderRole {
           term.confirmLeadership()
               .thenApply(_ -> AdminRequestHandler.volumes(term.state(), list, true));
       case ClusterAdminRequest.ListEnrolledPeers(var known) ->
-          completedFuture(new NodeEnrollmentService(term).list(known));
-      case ClusterAdminRequest.Revoke(var peer) -> new NodeEnrollmentService(term).revoke(peer);
-      case ClusterAdminRequest.CertificateRequest<?> it -> term.certificates().handle(it);
-      case ClusterAdminRequest.GetTime _ -> completedFuture(term.clock().now());
-      case ClusterAdminRequest.AcceptClock(var wall) -> term.clock().accept(wall);
-      case ClusterAdminRequest.AddToken token -> AdminRequestHandler.addToken(term, token);
+          completedFuture(trust.enrollment().list(known));
+      case ClusterAdminRequest.Revoke(var peer) -> trust.enrollment().revoke(peer);
+      case ClusterAdminRequest.CertificateRequest<?> it -> trust.certificates().handle(it);
+      case ClusterAdminRequest.GetTime _ -> completedFuture(trust.clock().now());
+      case ClusterAdminRequest.AcceptClock(var wall) -> trust.clock().accept(wall);
+      case ClusterAdminRequest.AddToken token -> trust.enrollment().addToken(token);
       case ClusterAdminRequest.AddMaster(var member) -> membership.addMaster(member);
       case ClusterAdminRequest.RemoveMaster(var node) -> membership.removeMaster(node);
       case ClusterAdminRequest.SetMode(var node, var mode)

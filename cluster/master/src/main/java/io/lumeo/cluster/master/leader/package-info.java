@@ -1,2 +1,2 @@
-/// The leader's term, proposals and administrative requests.
+/// Assembles the leader's components, routes requests to them and reports their status.
 package io.lumeo.cluster.master.leader;

@@ -1,6 +1,6 @@
 package io.lumeo.cluster.master.lease;
 
-import io.lumeo.cluster.master.leader.LeaderTermContext;
+import io.lumeo.cluster.master.term.TermContext;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.protocol.ReplicaCounts;
@@ -25,11 +25,11 @@ public final class BlockedWriteTracker {
   private record Wait(
       int available, int minimum, long firstNanos, long lastNanos, boolean disputed) {}
 
-  private final LeaderTermContext term;
+  private final TermContext term;
   private final ClusterState state;
   private final Map<SlotKey, Wait> waits = new LinkedHashMap<>();
 
-  BlockedWriteTracker(LeaderTermContext term) {
+  BlockedWriteTracker(TermContext term) {
     this.term = term;
     this.state = term.state();
     term.schedulePeriodic(term.timings().heartbeat(), this::expire);

@@ -1,7 +1,7 @@
 package io.lumeo.cluster.master.lease;
 
-import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTermContext;
+import io.lumeo.cluster.master.term.ClusterFutures;
+import io.lumeo.cluster.master.term.TermScheduler;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -11,11 +11,11 @@ import java.util.function.Supplier;
 /// A barrier that delays open requests for volumes and extents that the leader briefly needs
 /// closed. It only ensures progress: safety relies on the state machine's checks.
 public final class ExtentOpenBarrier {
-  private final LeaderTermContext term;
+  private final TermScheduler term;
   private final Map<String, Integer> volumes = new HashMap<>();
   private final Map<Long, Integer> extents = new HashMap<>();
 
-  public ExtentOpenBarrier(LeaderTermContext term) {
+  public ExtentOpenBarrier(TermScheduler term) {
     this.term = term;
   }
 

@@ -1,7 +1,8 @@
 package io.lumeo.cluster.master.lease;
 
-import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTermContext;
+import io.lumeo.cluster.master.replica.ExtentCloser;
+import io.lumeo.cluster.master.term.ClusterFutures;
+import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.DatanodeMetadata;
@@ -24,7 +25,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /// Closes extents and keeps them closed during an operation that needs stable content.
-public final class ExtentQuiesceCoordinator {
+public final class ExtentQuiesceCoordinator implements ExtentCloser {
   private final LeaderTermContext term;
   private final ClusterState state;
   private final ExtentOpenBarrier openBarrier;
@@ -41,10 +42,6 @@ public final class ExtentQuiesceCoordinator {
     this.openBarrier = openBarrier;
     this.leaseManager = leaseManager;
     this.extentOpener = extentOpener;
-  }
-
-  public static boolean isQuiescent(ExtentMetadata extent) {
-    return extent.phase() == ExtentMetadata.Phase.CLOSED && extent.pendingGeneration() == 0;
   }
 
   /// Runs `action` once all extents of these volumes are closed. Fails with `BUSY` if they cannot
@@ -71,11 +68,12 @@ public final class ExtentQuiesceCoordinator {
         _ -> term.sleep(term.timings().heartbeat()).thenCompose(_ -> closeExtentsBelowMinimum()));
   }
 
-  /// Like [#withVolumesClosed], for one extent. Fails with `NOT_FOUND` if it has been deleted.
+  @Override
   public <T> CompletableFuture<T> withExtentClosed(
       long pid, Function<ExtentMetadata, CompletableFuture<T>> action) {
     Supplier<List<ExtentMetadata>> active =
-        () -> state.extent(pid).stream().filter(extent -> !isQuiescent(extent)).toList();
+        () ->
+            state.extent(pid).stream().filter(extent -> !ExtentCloser.isQuiescent(extent)).toList();
     return openBarrier.withExtentBlocked(
         pid,
         () ->

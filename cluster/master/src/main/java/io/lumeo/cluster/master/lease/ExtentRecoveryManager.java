@@ -1,8 +1,10 @@
 package io.lumeo.cluster.master.lease;
 
-import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTermContext;
-import io.lumeo.cluster.master.repair.ResyncCoordinator;
+import io.lumeo.cluster.master.replica.ReplicaFencer;
+import io.lumeo.cluster.master.replica.ReplicaHealthCheck;
+import io.lumeo.cluster.master.replica.ResyncCoordinator;
+import io.lumeo.cluster.master.term.ClusterFutures;
+import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.ExtentMetadata;

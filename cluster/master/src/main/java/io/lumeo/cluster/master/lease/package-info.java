@@ -1,2 +1,2 @@
-/// Leases, and the opening, fencing and closing of extents.
+/// Leases, the opening and closing of extents, and the volume changes that wait for them.
 package io.lumeo.cluster.master.lease;

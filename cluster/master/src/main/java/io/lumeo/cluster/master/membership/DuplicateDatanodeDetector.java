@@ -2,8 +2,8 @@ package io.lumeo.cluster.master.membership;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTermContext;
+import io.lumeo.cluster.master.term.ClusterFutures;
+import io.lumeo.cluster.master.term.TermContext;
 import io.lumeo.cluster.metadata.DatanodeMetadata;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -24,13 +24,13 @@ public final class DuplicateDatanodeDetector {
 
   private record DuplicateProcess(Problem problem, long firstNanos, long lastNanos) {}
 
-  private final LeaderTermContext term;
+  private final TermContext term;
   private final Map<String, IdentityOwner> owners = new TreeMap<>();
 
   /// Keyed by incarnation.
   private final Map<Long, DuplicateProcess> duplicates = new TreeMap<>();
 
-  public DuplicateDatanodeDetector(LeaderTermContext term) {
+  public DuplicateDatanodeDetector(TermContext term) {
     this.term = term;
     term.schedulePeriodic(
         term.timings().suspect(),

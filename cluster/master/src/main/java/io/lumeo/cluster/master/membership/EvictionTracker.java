@@ -1,6 +1,6 @@
 package io.lumeo.cluster.master.membership;
 
-import io.lumeo.cluster.master.leader.LeaderTermContext;
+import io.lumeo.cluster.master.term.TermScheduler;
 import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
 import io.lumeo.problem.Problem;
 import java.time.Duration;
@@ -16,11 +16,11 @@ public final class EvictionTracker {
   private static final Duration WINDOW = Duration.ofMinutes(15);
   private static final int THRESHOLD = 3;
 
-  private final LeaderTermContext term;
+  private final TermScheduler term;
   private final FailureDetector detector;
   private final Map<String, Deque<Long>> nanosByNode = new TreeMap<>();
 
-  public EvictionTracker(LeaderTermContext term, FailureDetector detector) {
+  public EvictionTracker(TermScheduler term, FailureDetector detector) {
     this.term = term;
     this.detector = detector;
   }

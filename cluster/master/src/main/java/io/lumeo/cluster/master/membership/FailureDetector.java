@@ -1,8 +1,8 @@
 package io.lumeo.cluster.master.membership;
 
-import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTermContext;
-import io.lumeo.cluster.master.leader.MovingAverage;
+import io.lumeo.cluster.master.term.ClusterFutures;
+import io.lumeo.cluster.master.term.LeaderTermContext;
+import io.lumeo.cluster.master.term.MovingAverage;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.DatanodeMetadata;
 import io.lumeo.cluster.protocol.ClusterTimeouts;

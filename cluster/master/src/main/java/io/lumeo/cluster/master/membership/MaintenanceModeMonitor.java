@@ -1,6 +1,6 @@
 package io.lumeo.cluster.master.membership;
 
-import io.lumeo.cluster.master.leader.LeaderTermContext;
+import io.lumeo.cluster.master.term.TermContext;
 import io.lumeo.cluster.metadata.DatanodeMetadata;
 import io.lumeo.cluster.protocol.NodeMode;
 import java.time.Duration;
@@ -13,10 +13,10 @@ import java.util.TreeMap;
 public final class MaintenanceModeMonitor {
   public static final Duration OVERDUE_AFTER = Duration.ofHours(1);
 
-  private final LeaderTermContext term;
+  private final TermContext term;
   private final Map<String, Long> sinceNanos = new TreeMap<>();
 
-  public MaintenanceModeMonitor(LeaderTermContext term) {
+  public MaintenanceModeMonitor(TermContext term) {
     this.term = term;
     term.schedulePeriodic(term.timings().scan(), this::poll);
   }

@@ -2,9 +2,8 @@ package io.lumeo.cluster.master.membership;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTermContext;
-import io.lumeo.cluster.master.lease.GatewayRegistry;
+import io.lumeo.cluster.master.term.ClusterFutures;
+import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;

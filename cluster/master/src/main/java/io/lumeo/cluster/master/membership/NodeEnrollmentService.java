@@ -3,7 +3,8 @@ package io.lumeo.cluster.master.membership;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
-import io.lumeo.cluster.master.leader.LeaderTermContext;
+import io.lumeo.cluster.master.term.ClusterClock;
+import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
@@ -16,17 +17,31 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /// Authorizes the issuing and revocation of certificates.
-public record NodeEnrollmentService(LeaderTermContext term) {
+public record NodeEnrollmentService(LeaderTermContext term, ClusterClock clock) {
+  private static final int MAX_TOKEN_DAYS = 3650;
+
+  public CompletableFuture<Ack> addToken(ClusterAdminRequest.AddToken token) {
+    if (!token.validFor().isPositive() || token.validFor().toDays() > MAX_TOKEN_DAYS) {
+      return ClusterException.failure(
+          ClusterException.Code.INVALID,
+          "the token lifetime must be positive and at most %d days, for example 1h"
+              .formatted(MAX_TOKEN_DAYS));
+    }
+    var expires = clock.refresh().wall().plus(token.validFor());
+    return term.commit(
+        new ClusterMetadataCommand.AddToken(token.secretHash(), token.role(), expires));
+  }
+
   /// Redeems a token. Callers are unauthenticated, so an invalid token must not reach the log. It
   /// is checked again afterwards, because a revocation may have been applied right after it.
   public CompletableFuture<EnrolledPeer> redeem(ClusterMetadataCommand.RedeemToken command) {
-    term.clock().refresh();
+    clock.refresh();
     return check(command).thenCompose(_ -> term.commit(command)).thenCompose(_ -> check(command));
   }
 
   /// See [io.lumeo.cluster.protocol.CertificateAuthorizer#authorizeRenewal].
   public CompletableFuture<Ack> authorizeRenewal() {
-    return term.clock().now().isSetBack()
+    return clock.now().isSetBack()
         ? ClusterException.failure(
             ClusterException.Code.REFUSED,
             "the leader's clock was set back",

@@ -1,6 +1,6 @@
 package io.lumeo.cluster.master.membership;
 
-import io.lumeo.cluster.master.leader.LeaderTermContext;
+import io.lumeo.cluster.master.term.TermContext;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -11,10 +11,10 @@ import java.util.TreeMap;
 public final class SaturationTracker {
   private static final Duration RETENTION = Duration.ofMinutes(2);
 
-  private final LeaderTermContext term;
+  private final TermContext term;
   private final Map<String, Long> reportedNanos = new TreeMap<>();
 
-  public SaturationTracker(LeaderTermContext term) {
+  public SaturationTracker(TermContext term) {
     this.term = term;
   }
 

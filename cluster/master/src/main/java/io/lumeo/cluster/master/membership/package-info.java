@@ -1,2 +1,2 @@
-/// Enrollment of nodes, failure detection, and the datanodes' replica reports.
+/// Enrollment of nodes and failure detection.
 package io.lumeo.cluster.master.membership;

@@ -1,7 +1,8 @@
 package io.lumeo.cluster.master.repair;
 
-import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTermContext;
+import io.lumeo.cluster.master.term.ClusterClock;
+import io.lumeo.cluster.master.term.ClusterFutures;
+import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.StripeMetadataView.UnfinishedStripe;
@@ -43,6 +44,7 @@ public final class ErasureCodingScheduler {
   private static final Duration REJECTION_BACKOFF = Duration.ofDays(1);
 
   private final LeaderTermContext term;
+  private final ClusterClock clock;
   private final ClusterState state;
 
   /// The unfinished stripes that are being verified, finished or aborted, or are backing off after
@@ -63,8 +65,9 @@ public final class ErasureCodingScheduler {
   private CompletableFuture<Ack> pendingStarts = ClusterFutures.done();
   private boolean started;
 
-  public ErasureCodingScheduler(LeaderTermContext term) {
+  public ErasureCodingScheduler(LeaderTermContext term, ClusterClock clock) {
     this.term = term;
+    this.clock = clock;
     this.state = term.state();
   }
 
@@ -92,7 +95,7 @@ public final class ErasureCodingScheduler {
   }
 
   private CompletableFuture<Ack> begin(int limit) {
-    var page = state.stripes().dueSegments(cursor, SEGMENTS_PER_STEP, term.clock().now().latest());
+    var page = state.stripes().dueSegments(cursor, SEGMENTS_PER_STEP, clock.now().latest());
     var begun = new ArrayList<CompletableFuture<Ack>>();
     for (var due : page.commands().entrySet()) {
       if (rejections.getOrDefault(due.getValue().volume(), 0) >= MAX_REJECTIONS) {

@@ -1,6 +1,6 @@
 package io.lumeo.cluster.master.repair;
 
-import io.lumeo.cluster.master.leader.LeaderTermContext;
+import io.lumeo.cluster.master.term.TermScheduler;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Optional;
@@ -13,13 +13,13 @@ final class FlappingReplicaDetector {
 
   private record ResyncHistory(String node, int count, long nanos) {}
 
-  private final LeaderTermContext term;
+  private final TermScheduler term;
   private final Duration window;
 
   /// Recent resyncs by pid, oldest first.
   private final LinkedHashMap<Long, ResyncHistory> recent = new LinkedHashMap<>();
 
-  FlappingReplicaDetector(LeaderTermContext term) {
+  FlappingReplicaDetector(TermScheduler term) {
     this.term = term;
     this.window = term.timings().down().multipliedBy(6);
   }

@@ -1,6 +1,6 @@
 package io.lumeo.cluster.master.repair;
 
-import io.lumeo.cluster.master.leader.LeaderTermContext;
+import io.lumeo.cluster.master.term.TermContext;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.ReplicaMove;
 import java.time.Duration;
@@ -17,7 +17,7 @@ final class PlacementViolationScanner {
   /// cycle stalls the writer.
   private static final Duration MOVE_COOLDOWN = Duration.ofMinutes(10);
 
-  private final LeaderTermContext term;
+  private final TermContext term;
   private final ClusterState state;
 
   /// The time of each extent's last move, oldest first.
@@ -31,7 +31,7 @@ final class PlacementViolationScanner {
   private int foundInPass;
   private int violationCount;
 
-  PlacementViolationScanner(LeaderTermContext term) {
+  PlacementViolationScanner(TermContext term) {
     this.term = term;
     this.state = term.state();
   }

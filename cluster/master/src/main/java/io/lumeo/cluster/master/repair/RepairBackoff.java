@@ -1,6 +1,6 @@
 package io.lumeo.cluster.master.repair;
 
-import io.lumeo.cluster.master.leader.LeaderTermContext;
+import io.lumeo.cluster.master.term.TermScheduler;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import java.lang.System.Logger;
@@ -45,7 +45,7 @@ record RepairBackoff(long nanos, @Nullable String reason, Set<String> avoid) {
     return new RepairBackoff(nanos, reason.formatted(node), avoid);
   }
 
-  boolean isActive(LeaderTermContext term) {
+  boolean isActive(TermScheduler term) {
     return !term.hasElapsed(
         reason == null ? term.timings().heartbeat() : term.timings().replica(), nanos);
   }

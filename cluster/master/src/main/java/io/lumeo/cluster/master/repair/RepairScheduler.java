@@ -1,7 +1,7 @@
 package io.lumeo.cluster.master.repair;
 
-import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.master.membership.FailureDetector;
+import io.lumeo.cluster.master.term.TermContext;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.DatanodeMetadata;
 import io.lumeo.cluster.metadata.ExtentMetadata;
@@ -41,7 +41,7 @@ public final class RepairScheduler {
     }
   }
 
-  private final LeaderTermContext term;
+  private final TermContext term;
   private final ClusterState state;
   private final FailureDetector detector;
   private final ReplicaMover mover;
@@ -60,7 +60,7 @@ public final class RepairScheduler {
   ///
   /// @param urgent the extents for which writers wait, which are repaired first
   public RepairScheduler(
-      LeaderTermContext term,
+      TermContext term,
       FailureDetector detector,
       ReplicaMover mover,
       Supplier<List<ExtentMetadata>> urgent) {

@@ -2,10 +2,11 @@ package io.lumeo.cluster.master.repair;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTermContext;
-import io.lumeo.cluster.master.lease.ExtentQuiesceCoordinator;
 import io.lumeo.cluster.master.membership.FailureDetector;
+import io.lumeo.cluster.master.replica.ExtentCloser;
+import io.lumeo.cluster.master.replica.ResyncCoordinator;
+import io.lumeo.cluster.master.term.ClusterFutures;
+import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.protocol.Ack;
@@ -25,7 +26,7 @@ final class ReplicaCopyTask {
 
   private final LeaderTermContext term;
   private final FailureDetector detector;
-  private final ExtentQuiesceCoordinator drainCoordinator;
+  private final ExtentCloser closer;
   private final ResyncCoordinator resyncCoordinator;
   private final long pid;
   private final String target;
@@ -42,13 +43,13 @@ final class ReplicaCopyTask {
   ReplicaCopyTask(
       LeaderTermContext term,
       FailureDetector detector,
-      ExtentQuiesceCoordinator drainCoordinator,
+      ExtentCloser closer,
       ResyncCoordinator resyncCoordinator,
       ClusterStatus.CopyProgress initial,
       BooleanSupplier stillNeeded) {
     this.term = term;
     this.detector = detector;
-    this.drainCoordinator = drainCoordinator;
+    this.closer = closer;
     this.resyncCoordinator = resyncCoordinator;
     this.pid = initial.pid();
     this.target = initial.target();
@@ -76,9 +77,7 @@ final class ReplicaCopyTask {
           return extent();
         })
         .thenCompose(extent ->
-            ExtentQuiesceCoordinator.isQuiescent(extent)
-                ? copyClosed(extent, throttled)
-                : precopy(1));
+            ExtentCloser.isQuiescent(extent) ? copyClosed(extent, throttled) : precopy(1));
   }
 
   private CompletableFuture<Ack> copyClosed(ExtentMetadata extent, boolean throttled) {
@@ -93,14 +92,14 @@ final class ReplicaCopyTask {
         .thenCompose(copiedBytes ->
             round < MAX_ROUNDS && copiedBytes > term.state().geometry().extentBytes() / 32
                 ? precopy(round + 1)
-                : drainCoordinator.withExtentClosed(pid, _ -> finish()));
+                : closer.withExtentClosed(pid, _ -> finish()));
   }
 
   /// Runs the last round unthrottled, because a writer may be waiting.
   private CompletableFuture<Ack> finish() {
     return extent()
         .thenCompose(extent ->
-            ExtentQuiesceCoordinator.isQuiescent(extent)
+            ExtentCloser.isQuiescent(extent)
                 ? copyRound(extent, DatanodeRequest.ResyncMode.FINAL, false)
                     .thenCompose(_ -> commit(extent))
                 : obsolete());

@@ -2,11 +2,12 @@ package io.lumeo.cluster.master.repair;
 
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
-import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTermContext;
-import io.lumeo.cluster.master.lease.ExtentQuiesceCoordinator;
-import io.lumeo.cluster.master.lease.ReplicaHealthCheck;
 import io.lumeo.cluster.master.membership.FailureDetector;
+import io.lumeo.cluster.master.replica.ExtentCloser;
+import io.lumeo.cluster.master.replica.ReplicaHealthCheck;
+import io.lumeo.cluster.master.replica.ResyncCoordinator;
+import io.lumeo.cluster.master.term.ClusterFutures;
+import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -30,7 +31,7 @@ public final class ReplicaMover {
 
   private final LeaderTermContext term;
   private final FailureDetector detector;
-  private final ExtentQuiesceCoordinator drainCoordinator;
+  private final ExtentCloser closer;
   private final ResyncCoordinator resyncCoordinator;
   private final ReplicaRepairer repairer;
   private final Set<Long> claimed = new HashSet<>();
@@ -39,12 +40,12 @@ public final class ReplicaMover {
   public ReplicaMover(
       LeaderTermContext term,
       FailureDetector detector,
-      ExtentQuiesceCoordinator drainCoordinator,
+      ExtentCloser closer,
       ResyncCoordinator resyncCoordinator,
       ReplicaRepairer repairer) {
     this.term = term;
     this.detector = detector;
-    this.drainCoordinator = drainCoordinator;
+    this.closer = closer;
     this.resyncCoordinator = resyncCoordinator;
     this.repairer = repairer;
   }
@@ -95,8 +96,7 @@ public final class ReplicaMover {
         new ClusterStatus.CopyProgress(
             pid, target, purpose, 0, term.state().geometry().extentBytes());
     var copy =
-        new ReplicaCopyTask(
-            term, detector, drainCoordinator, resyncCoordinator, progress, stillNeeded);
+        new ReplicaCopyTask(term, detector, closer, resyncCoordinator, progress, stillNeeded);
     copies.put(pid, copy);
     return ClusterFutures.recover(
         ClusterFutures.andFinally(copy.run(throttled), () -> copies.remove(pid)),
@@ -125,7 +125,7 @@ public final class ReplicaMover {
       return term.commit(
           new ClusterMetadataCommand.DropReplica(pid, extent.version(), node, false));
     }
-    return drainCoordinator.withExtentClosed(
+    return closer.withExtentClosed(
         pid,
         closed -> {
           var others = closed.current().stream().filter(other -> !other.equals(node)).toList();

@@ -1,10 +1,11 @@
 package io.lumeo.cluster.master.repair;
 
-import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTermContext;
-import io.lumeo.cluster.master.lease.ExtentQuiesceCoordinator;
-import io.lumeo.cluster.master.lease.ReplicaHealthCheck;
 import io.lumeo.cluster.master.membership.FailureDetector;
+import io.lumeo.cluster.master.replica.ExtentCloser;
+import io.lumeo.cluster.master.replica.ReplicaHealthCheck;
+import io.lumeo.cluster.master.replica.ResyncCoordinator;
+import io.lumeo.cluster.master.term.ClusterFutures;
+import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.protocol.Ack;
@@ -52,7 +53,7 @@ public final class ReplicaRepairer {
 
   private final LeaderTermContext term;
   private final FailureDetector detector;
-  private final ExtentQuiesceCoordinator drainCoordinator;
+  private final ExtentCloser closer;
   private final ResyncCoordinator resyncCoordinator;
   private final Map<Long, RepairTask> tasks = new LinkedHashMap<>();
   private final Map<String, Long> lossLoggedNanos = new HashMap<>();
@@ -62,11 +63,11 @@ public final class ReplicaRepairer {
   public ReplicaRepairer(
       LeaderTermContext term,
       FailureDetector detector,
-      ExtentQuiesceCoordinator drainCoordinator,
+      ExtentCloser closer,
       ResyncCoordinator resyncCoordinator) {
     this.term = term;
     this.detector = detector;
-    this.drainCoordinator = drainCoordinator;
+    this.closer = closer;
     this.resyncCoordinator = resyncCoordinator;
     term.schedulePeriodic(term.timings().heartbeat(), this::startMore);
   }
@@ -179,7 +180,7 @@ public final class ReplicaRepairer {
             .thenCompose(check ->
                 nextAction(check).isEmpty()
                     ? failIfUnresolved(check, task)
-                    : drainCoordinator.withExtentClosed(
+                    : closer.withExtentClosed(
                         pid,
                         closed ->
                             inspect(closed, task)

@@ -1,10 +1,10 @@
 package io.lumeo.cluster.master.repair;
 
-import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTermContext;
-import io.lumeo.cluster.master.leader.VolumeChangeCoordinator;
-import io.lumeo.cluster.master.lease.ReplicaHealthCheck;
+import io.lumeo.cluster.master.lease.VolumeChangeCoordinator;
 import io.lumeo.cluster.master.membership.FailureDetector;
+import io.lumeo.cluster.master.replica.ReplicaHealthCheck;
+import io.lumeo.cluster.master.term.ClusterFutures;
+import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.ExtentMetadata;

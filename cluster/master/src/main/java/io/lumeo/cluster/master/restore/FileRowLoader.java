@@ -1,7 +1,7 @@
 package io.lumeo.cluster.master.restore;
 
 import io.lumeo.cluster.master.MasterMetadataBackup;
-import io.lumeo.cluster.master.leader.LeaderTermContext;
+import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.StateImageReader;
 import io.lumeo.cluster.protocol.Ack;

@@ -4,11 +4,12 @@ import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.lumeo.cluster.master.MasterMetadataBackup;
-import io.lumeo.cluster.master.leader.AdminRequestHandler;
-import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderRole;
-import io.lumeo.cluster.master.leader.LeaderTermContext;
+import io.lumeo.cluster.master.membership.CertificateExpiryTracker;
 import io.lumeo.cluster.master.membership.DuplicateDatanodeDetector;
+import io.lumeo.cluster.master.membership.NodeEnrollmentService;
+import io.lumeo.cluster.master.term.ClusterFutures;
+import io.lumeo.cluster.master.term.LeaderRole;
+import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ReplicaReportSet;
 import io.lumeo.cluster.protocol.Ack;
@@ -59,6 +60,8 @@ public final class RestoreLeaderRole implements LeaderRole {
       List<ReplicaReport> replicas) {}
 
   private final LeaderTermContext term;
+  private final NodeEnrollmentService enrollment;
+  private final CertificateExpiryTracker certificates;
   private final DuplicateDatanodeDetector duplicateDetector;
   private final @Nullable MasterMetadataBackup backup;
 
@@ -74,18 +77,19 @@ public final class RestoreLeaderRole implements LeaderRole {
   private @Nullable String lastFailure;
 
   /// @param backup null if this master was not given the backup that the others are restoring
-  public RestoreLeaderRole(LeaderTermContext term, @Nullable MasterMetadataBackup backup) {
+  public RestoreLeaderRole(
+      LeaderTermContext term,
+      NodeEnrollmentService enrollment,
+      CertificateExpiryTracker certificates,
+      @Nullable MasterMetadataBackup backup) {
     this.term = term;
+    this.enrollment = enrollment;
+    this.certificates = certificates;
     this.backup = backup;
     duplicateDetector = new DuplicateDatanodeDetector(term);
     lastArrivalNanos = term.nanos();
     LOG.log(Level.WARNING, "the masters are being restored from a backup");
     term.schedulePeriodic(term.timings().heartbeat(), this::advance);
-  }
-
-  @Override
-  public LeaderTermContext term() {
-    return term;
   }
 
   @Override
@@ -100,8 +104,8 @@ public final class RestoreLeaderRole implements LeaderRole {
       case MasterRequest.Heartbeat beat ->
           duplicateDetector.check(beat.status()).thenCompose(_ -> heartbeat(beat.status()));
       case ClusterAdminRequest.Restore(var excluded) -> report(excluded);
-      case ClusterAdminRequest.CertificateRequest<?> it -> term.certificates().handle(it);
-      case ClusterAdminRequest.AddToken token -> AdminRequestHandler.addToken(term, token);
+      case ClusterAdminRequest.CertificateRequest<?> it -> certificates.handle(it);
+      case ClusterAdminRequest.AddToken token -> enrollment.addToken(token);
       default ->
           ClusterException.failure(
               Code.BUSY,

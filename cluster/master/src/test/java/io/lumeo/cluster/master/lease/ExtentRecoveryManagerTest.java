@@ -3,9 +3,10 @@ package io.lumeo.cluster.master.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.master.MasterFixture;
-import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.master.membership.FailureDetector;
-import io.lumeo.cluster.master.repair.ResyncCoordinator;
+import io.lumeo.cluster.master.replica.ReplicaFencer;
+import io.lumeo.cluster.master.replica.ResyncCoordinator;
+import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.protocol.DatanodeRequest;

@@ -3,6 +3,7 @@ package io.lumeo.cluster.master.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.master.MasterFixture;
+import io.lumeo.cluster.master.membership.GatewayRegistry;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.VolumeLease;

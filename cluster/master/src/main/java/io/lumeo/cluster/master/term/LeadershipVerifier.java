@@ -1,0 +1,136 @@
+package io.lumeo.cluster.master.term;
+
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
+import io.lumeo.cluster.protocol.ReplicatedLog;
+import io.lumeo.cluster.protocol.ReplicatedLog.RaftMember;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/// Verifies that this master is still the leader, like Raft's ReadIndex: with a round trip to a
+/// majority, without the log, a disk or a clock. Callers that arrive during a round share the next
+/// one.
+///
+/// A follower clears its leader before it votes in a later term. So if a majority names this master
+/// after a read arrived, no other leader had been elected by then. Timeouts only determine which
+/// followers to probe, and when to fall back to a log entry, which gives the same guarantee.
+final class LeadershipVerifier {
+  /// A follower of protocol 1.1 rejects it, which counts as no answer.
+  private static final ClusterAdminRequest.GetLeader PROBE = new ClusterAdminRequest.GetLeader();
+
+  private static final Duration PROBE_TIMEOUT = Duration.ofMillis(100);
+  private static final Duration FULL_PROBE_INTERVAL = Duration.ofSeconds(5);
+
+  private final TermContext term;
+  private final ReplicatedLog log;
+  private final String node;
+  private List<CompletableFuture<Ack>> waiting = new ArrayList<>();
+  private boolean probing;
+
+  /// The followers that formed the majority in the last full probe. Only they are probed until the
+  /// next one.
+  private List<RaftMember> fastestFollowers = List.of();
+
+  private long lastFullProbeNanos;
+
+  LeadershipVerifier(TermContext term, ReplicatedLog log) {
+    this.term = term;
+    this.log = log;
+    this.node = log.status().self();
+  }
+
+  /// Succeeds if no other master had been elected before this call. May never complete.
+  CompletableFuture<Ack> confirm() {
+    var result = new CompletableFuture<Ack>();
+    waiting.add(result);
+    startNextRound();
+    return result;
+  }
+
+  private void startNextRound() {
+    if (probing || waiting.isEmpty()) {
+      return;
+    }
+    var round = new ProbeRound(waiting, log.voters());
+    waiting = new ArrayList<>();
+    probing = true;
+    round.begin();
+  }
+
+  private final class ProbeRound {
+    private final List<CompletableFuture<Ack>> readers;
+    private final List<RaftMember> voters;
+    private final List<RaftMember> agreed = new ArrayList<>();
+    private int outstanding;
+    private boolean ended;
+
+    ProbeRound(List<CompletableFuture<Ack>> readers, List<RaftMember> voters) {
+      this.readers = readers;
+      this.voters = voters;
+    }
+
+    void begin() {
+      var self = voters.stream().filter(voter -> voter.node().equals(node)).findAny();
+      if (self.isEmpty() || voters.size() == 1) {
+        end(self.isPresent());
+        return;
+      }
+      var targets = followers();
+      outstanding = targets.size();
+      for (var follower : targets) {
+        term.onComplete(
+            term.call(follower.address(), PROBE, PROBE_TIMEOUT),
+            reply -> {
+              // Requests are routed by address, so another master may have replied.
+              if (reply.node().equals(follower.node()) && node.equals(reply.leader())) {
+                agreed.add(follower);
+              }
+              onReply();
+            },
+            _ -> onReply());
+      }
+    }
+
+    private List<RaftMember> followers() {
+      if (fastestFollowers.isEmpty()
+          || !voters.containsAll(fastestFollowers)
+          || term.hasElapsed(FULL_PROBE_INTERVAL, lastFullProbeNanos)) {
+        lastFullProbeNanos = term.nanos();
+        return voters.stream().filter(voter -> !voter.node().equals(node)).toList();
+      }
+      return fastestFollowers;
+    }
+
+    private void onReply() {
+      outstanding--;
+      boolean majority = 1 + agreed.size() > voters.size() / 2;
+      if (!ended && (majority || outstanding == 0)) {
+        fastestFollowers = majority ? List.copyOf(agreed) : List.of();
+        end(majority);
+      }
+    }
+
+    /// This master casts the last vote. There is no need to wait for a commit index: a change is
+    /// acknowledged only after its leader has applied it, and a leader has applied all entries of
+    /// earlier terms.
+    private void end(boolean majority) {
+      ended = true;
+      if (majority && log.leaderTerm() != 0 && log.voters().equals(voters)) {
+        succeed();
+      } else {
+        term.onComplete(
+            log.confirmLeadership(),
+            _ -> succeed(),
+            failure -> readers.forEach(reader -> reader.completeExceptionally(failure)));
+      }
+      probing = false;
+      startNextRound();
+    }
+
+    private void succeed() {
+      readers.forEach(reader -> reader.complete(Ack.OK));
+    }
+  }
+}

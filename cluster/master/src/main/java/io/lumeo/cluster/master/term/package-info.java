@@ -1,0 +1,2 @@
+/// What a leader's components share for one term: timers, the network and the log.
+package io.lumeo.cluster.master.term;
