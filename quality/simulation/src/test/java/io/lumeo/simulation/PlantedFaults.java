@@ -284,7 +284,7 @@ final class PlantedFaults {
                   "files().sparseSegments(false)"),
               new Edit(
                   "metadata/files/FileSegmentChangeHandler",
-                  "if (!segment.spans.isEmpty()) {",
+                  "if (segment.spanCount > 0) {",
                   "if (false) {")),
           fault(
               "file garbage collection",
