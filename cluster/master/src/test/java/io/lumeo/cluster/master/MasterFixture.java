@@ -1,5 +1,6 @@
 package io.lumeo.cluster.master;
 
+import io.lumeo.cluster.protocol.ReplicaState;
 import static io.lumeo.testing.ScriptedNetwork.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -52,7 +53,10 @@ public final class MasterFixture {
   /// The sources of each datanode's last resync.
   public final Map<String, List<String>> syncSources = new HashMap<>();
 
-  public MasterFixture() {
+  /// The replicas that are not complete, by datanode. A resync from another datanode completes one.
+public final Map<String, ReplicaState> faultyReplicas = new HashMap<>();
+
+public MasterFixture() {
     var member = new ReplicatedLog.RaftMember("m", "m", "m");
     var machine = new MasterStateMachine(ExtentGeometry.STANDARD);
     log = new SimulatedReplicatedLog(clock, random, network, List.of(member));
@@ -74,10 +78,7 @@ public final class MasterFixture {
             machine.state(),
             settings,
             leaderEpoch);
-    for (var node : List.of("a", "b", "c")) {
-      network.listen(node, loop, (_, request) -> answer(node, request));
-      await(term.commit(new ClusterMetadataCommand.ReportDatanode(status(node, 1), 0, List.of())));
-    }
+    List.of("a", "b", "c").forEach(this::addDatanode);
     var options = new ClusterVolumeChange.Options(3, 2, false, null, false);
     var create = new ClusterVolumeChange.Create("v", "v", 1 << 20, options, new TreeSet<>());
     await(term.commit(new ClusterMetadataCommand.ChangeVolumes("create", create, Instant.EPOCH)));
@@ -88,7 +89,12 @@ public final class MasterFixture {
     return new DatanodeStatus(node, node, node, "zone", incarnation, 1, 0, List.of(disk), null);
   }
 
-  public void jumpDays(long days) {
+  public void addDatanode(String node) {
+network.listen(node, loop, (_, request) -> answer(node, request));
+await(term.commit(new ClusterMetadataCommand.ReportDatanode(status(node, 1), 0, List.of())));
+}
+
+public void jumpDays(long days) {
     loop.jump(Duration.ofDays(days));
   }
 
@@ -129,9 +135,15 @@ public final class MasterFixture {
                           extents.getFirst().pid(), null, positions.get(node))));
           case DatanodeRequest.Resync sync -> {
             syncSources.put(node, sync.sources());
+if (!sync.sources().equals(List.of(node))) { faultyReplicas.remove(node); }
             yield new DatanodeRequest.ResyncProgress(true, 0, 0);
           }
-          default -> Ack.OK;
+          case DatanodeRequest.InspectReplicas(var pids) -> new DatanodeRequest.ReplicaReportPage(status(node, 1), List.of(report(node, pids.getFirst())));
+default -> Ack.OK;
         });
   }
+
+private DatanodeRequest.ReplicaReport report(String node, long pid) {
+return new DatanodeRequest.ReplicaReport(pid, faultyReplicas.getOrDefault(node, ReplicaState.COMPLETE), term.state().extent(pid).orElseThrow().generation(), 0, true, 0, 0, 0, 0);
+}
 }
