@@ -34,17 +34,17 @@ public final class CommandLineFixture {
   record Outcome(int exitCode, String out, String err) {}
 
   /// Runs a command on the pool of the directory.
-  Outcome run(String... words) {
-    return run(null, withDirectory(words));
+  Outcome run(String... arguments) {
+    return run(null, withDirectory(arguments));
   }
 
   /// Runs a command interactively and enters `answer` at the prompt.
-  Outcome answering(String answer, String... words) {
-    return run(answer, withDirectory(words));
+  Outcome answering(String answer, String... arguments) {
+    return run(answer, withDirectory(arguments));
   }
 
-  private String[] withDirectory(String... words) {
-    var all = new ArrayList<>(List.of(words));
+  private String[] withDirectory(String... arguments) {
+    var all = new ArrayList<>(List.of(arguments));
     all.addAll(List.of("--dir", directory.toString()));
     return all.toArray(String[]::new);
   }
@@ -61,7 +61,7 @@ public final class CommandLineFixture {
   }
 
   static Outcome run(@Nullable String answer, String[] typed) {
-    var words = LumeoCommand.expandArguments(typed);
+    var arguments = LumeoCommand.expandArguments(typed);
     var out = new StringWriter();
     var err = new StringWriter();
     var console =
@@ -79,7 +79,7 @@ public final class CommandLineFixture {
             _ -> {
               throw new AssertionError("no agent is started here");
             });
-    var exitCode = LumeoCommand.commandLine(console, entries, words).execute(words);
+    var exitCode = LumeoCommand.commandLine(console, entries, arguments).execute(arguments);
     return new Outcome(exitCode, out.toString(), err.toString());
   }
 

@@ -31,10 +31,10 @@ final class CommandTree {
             new PrintWriter(new StringWriter()),
             () -> false,
             "lumeo");
-    var surroundings = new HostFixture(directory, HostFixture.example()).surroundings();
+    var environment = new HostFixture(directory, HostFixture.example()).processEnvironment();
     entries =
         CliCommandRegistry.entries(
-            surroundings,
+            environment,
             console,
             StopSignal.NEVER,
             state -> {

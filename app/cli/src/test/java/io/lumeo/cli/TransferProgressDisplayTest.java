@@ -25,7 +25,7 @@ class TransferProgressDisplayTest {
 
   private TransferProgressDisplay line(TransferProgressDisplay.Style style) {
     return new TransferProgressDisplay(
-        new PrintWriter(out), style, () -> lumeo.stopped, lumeo.surroundings().time());
+        new PrintWriter(out), style, () -> lumeo.stopped, lumeo.processEnvironment().time());
   }
 
   /// Returns the current text of the progress line.

@@ -125,11 +125,11 @@ class UnresponsiveServerTest {
     var metadata = Files.readAllBytes(directory.resolve("pool.meta"));
     try (var listening = listen()) {
       describe(listening.getLocalPort());
-      var told = inBackground(() -> tellOnce(listening));
+      var responder = inBackground(() -> tellOnce(listening));
 
       var outcome = lumeo.run(command.split(" "));
 
-      told.join();
+      responder.join();
       assertThat(outcome.err())
           .startsWith("lumeo: the server is not responding (")
           .endsWith("); check whether it is still running\n")
@@ -146,7 +146,7 @@ class UnresponsiveServerTest {
   void silentServerWithoutHealthResponseIsUnresponsive() throws Exception {
     try (var listening = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
       describe(listening.getLocalPort());
-      var told =
+      var responder =
           inBackground(() -> {
             try (var asked = listening.accept()) {
               tell(asked);
@@ -163,7 +163,7 @@ class UnresponsiveServerTest {
 
       var outcome = lumeo.run("volume", "create", "v", "1G");
 
-      told.join();
+      responder.join();
       assertThat(outcome.err())
           .startsWith("lumeo: the server is not responding (no response for ")
           .endsWith("); check whether it is still running\n")

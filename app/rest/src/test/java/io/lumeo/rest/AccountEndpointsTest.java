@@ -187,7 +187,7 @@ class AccountEndpointsTest {
     assertThat(api.sendAsOwner("GET", "/api/v1/tokens", "").body())
         .contains("\"secret\":null")
         .doesNotContain(secret);
-    assertThat(api.deeds.toString()).contains("token.create").doesNotContain(secret);
+    assertThat(api.auditEvents.toString()).contains("token.create").doesNotContain(secret);
     api.sendAsOwner("DELETE", made.headers().firstValue("Location").orElseThrow(), "");
     assertThat(
             api.send("GET", "/api/v1/systems/local/volumes", "", "Authorization", bearer)
@@ -213,7 +213,7 @@ class AccountEndpointsTest {
     assertThat(refused.statusCode()).isEqualTo(403);
     assertThat(refused.body())
         .contains("the token of backup is limited to systems/local/snapshots");
-    assertThat(api.deeds.getLast().outcome()).isEqualTo(RequestAuditEvent.Outcome.REFUSED);
+    assertThat(api.auditEvents.getLast().outcome()).isEqualTo(RequestAuditEvent.Outcome.REFUSED);
     assertThat(api.send("GET", "/api/v1/systems/local/volumes", "", shown).statusCode())
         .isEqualTo(403);
 
@@ -265,7 +265,7 @@ class AccountEndpointsTest {
     api.send("POST", "/api/v1/session", "{\"user\":\"ada\",\"password\":\"guess guess\"}");
     api.send("DELETE", "/api/v1/users/ada", "", browser.changing());
 
-    assertThat(api.deeds)
+    assertThat(api.auditEvents)
         .extracting(
             RequestAuditEvent::verb, deed -> deed.caller().name(), RequestAuditEvent::outcome)
         .containsExactly(
@@ -273,10 +273,10 @@ class AccountEndpointsTest {
             tuple("session.create", "ada", RequestAuditEvent.Outcome.DONE),
             tuple("session.create", "anonymous", RequestAuditEvent.Outcome.REFUSED),
             tuple("user.delete", "ada", RequestAuditEvent.Outcome.REFUSED));
-    assertThat(api.deeds.get(1).after()).isEqualTo(Map.of("user", "ada", "role", "viewer"));
-    assertThat(api.deeds.get(2).problem()).contains("'ada'");
-    assertThat(api.deeds.get(0).caller().from()).isEqualTo("127.0.0.1");
-    assertThat(api.deeds.toString())
+    assertThat(api.auditEvents.get(1).after()).isEqualTo(Map.of("user", "ada", "role", "viewer"));
+    assertThat(api.auditEvents.get(2).problem()).contains("'ada'");
+    assertThat(api.auditEvents.get(0).caller().from()).isEqualTo("127.0.0.1");
+    assertThat(api.auditEvents.toString())
         .doesNotContain(List.of(PASSWORD, "guess guess", browser.csrf(), browser.cookie()));
   }
 }

@@ -102,7 +102,7 @@ class ChangeRequestHandlerTest {
     assertThat(again.headers().firstValue("Location"))
         .isPresent()
         .isEqualTo(first.headers().firstValue("Location"));
-    assertThat(api.deeds).hasSize(1);
+    assertThat(api.auditEvents).hasSize(1);
     assertThat(RestApiFixture.json(first).get("secret")).isNotNull();
     assertThat(RestApiFixture.json(again).get("secret")).isNull();
     assertThat(RestApiFixture.json(again).get("id"))
@@ -162,21 +162,21 @@ class ChangeRequestHandlerTest {
     api.sendAsOwner("POST", "/api/v1/systems/local/volumes", VOLUME); // writes its own audit record
     api.sendAsOwner("DELETE", "/api/v1/systems/local/volumes/none", "");
 
-    assertThat(api.deeds)
+    assertThat(api.auditEvents)
         .extracting(RequestAuditEvent::verb)
         .containsExactly("user.create", "user.change", "user.delete", "volume.delete");
-    var made = api.deeds.get(0);
+    var made = api.auditEvents.get(0);
     assertThat(made.object()).isEqualTo("users/ada");
     assertThat(made.before()).isEmpty();
     assertThat(made.after()).containsEntry("name", "ada").containsEntry("role", "viewer");
-    var changed = api.deeds.get(1);
+    var changed = api.auditEvents.get(1);
     assertThat(changed.object()).isEqualTo("users/ada");
     assertThat(changed.before()).isEqualTo(Map.of("role", "viewer"));
     assertThat(changed.after()).isEqualTo(Map.of("role", "operator"));
-    assertThat(api.deeds.get(2).before()).containsEntry("name", "ada");
-    assertThat(api.deeds.get(2).after()).isEmpty();
-    assertThat(api.deeds.get(3).outcome()).isEqualTo(RequestAuditEvent.Outcome.REFUSED);
-    assertThat(api.deeds.get(3).problem()).contains("none");
+    assertThat(api.auditEvents.get(2).before()).containsEntry("name", "ada");
+    assertThat(api.auditEvents.get(2).after()).isEmpty();
+    assertThat(api.auditEvents.get(3).outcome()).isEqualTo(RequestAuditEvent.Outcome.REFUSED);
+    assertThat(api.auditEvents.get(3).problem()).contains("none");
   }
 
   /// `ChangeServiceTest` verifies the same for storage changes.

@@ -204,7 +204,7 @@ class HostileRequestTest {
                 ""));
 
     assertThat(answer).startsWith("HTTP/1.1 400 ").doesNotContain("{\"status\":\"ok\"}");
-    assertThat(api.deeds).isEmpty();
+    assertThat(api.auditEvents).isEmpty();
   }
 
   /// A declared length is rejected up front; an undeclared one is cut off.

@@ -185,7 +185,7 @@ class HttpLimitsTest {
     end.release(2);
     await().until(first, status -> status == 204);
     api.server.close();
-    assertThat(api.deeds)
+    assertThat(api.auditEvents)
         .filteredOn(deed -> deed.outcome() == RequestAuditEvent.Outcome.DONE)
         .hasSize(1);
     assertThat(end.availablePermits()).as("left by the second").isOne();
@@ -251,7 +251,7 @@ class HttpLimitsTest {
     await()
         .untilAsserted(
             () -> assertThatIOException().isThrownBy(() -> socket.getOutputStream().write(' ')));
-    assertThat(api.deeds).isEmpty();
+    assertThat(api.auditEvents).isEmpty();
   }
 
   @Test

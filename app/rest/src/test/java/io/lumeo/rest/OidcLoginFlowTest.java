@@ -120,7 +120,7 @@ class OidcLoginFlowTest {
     assertThat(user.get("provider")).isEqualTo(other.issuer().toString());
     other.setClaims("groups", List.of("staff", "storage"));
     assertThat(RestApiFixture.json(logIn()).get("role")).isEqualTo("operator");
-    assertThat(api.deeds)
+    assertThat(api.auditEvents)
         .extracting(RequestAuditEvent::verb, RequestAuditEvent::outcome, RequestAuditEvent::after)
         .containsExactly(
             tuple(
@@ -180,7 +180,7 @@ class OidcLoginFlowTest {
     assertThat(refused.statusCode()).isEqualTo(401);
     assertThat(refused.body()).contains("none of the groups of 'ada' has a role");
     assertThat(refused.headers().firstValue("Set-Cookie")).isEmpty();
-    assertThat(api.deeds)
+    assertThat(api.auditEvents)
         .extracting(RequestAuditEvent::verb, RequestAuditEvent::outcome)
         .containsExactly(tuple("session.create", RequestAuditEvent.Outcome.REFUSED));
     assertThat(api.sendAsOwner("GET", "/api/v1/users", "").body()).isEqualTo("[]");

@@ -49,7 +49,7 @@ class ProxiesTest {
       var link = "{\"link\": \"%s\"}".formatted(api.accounts.createLoginCode());
       var entered = api.send("POST", "/api/v1/session", link, "X-Forwarded-Proto", "https");
 
-      assertThat(api.deeds)
+      assertThat(api.auditEvents)
           .extracting(deed -> deed.caller().from())
           .containsExactly("192.0.2.7", "127.0.0.1");
       assertThat(entered.headers().firstValue("Set-Cookie").orElseThrow()).endsWith("; Secure");

@@ -44,7 +44,7 @@ final class RestApiFixture implements AutoCloseable {
           "v", "nbd+unix:///v?socket=s", null, MIB, false, 0, List.of(), IoCountersView.NONE);
 
   final HttpClient http = HttpClient.newHttpClient();
-  final List<RequestAuditEvent> deeds = new CopyOnWriteArrayList<>();
+  final List<RequestAuditEvent> auditEvents = new CopyOnWriteArrayList<>();
   final ServerEventBus events = new ServerEventBus();
   final StateDatabase database;
   final AccountService accounts;
@@ -85,7 +85,7 @@ final class RestApiFixture implements AutoCloseable {
                     .tasks(tasks)
                     .events(events)
                     .state(database, Clock.systemUTC())
-                    .auditor(deeds::add))
+                    .auditor(auditEvents::add))
             .start();
   }
 

@@ -488,7 +488,7 @@ class RestServerTest extends RestServerTestBase {
 
     remote.apply(remote.plan(new Change.Trim(uuid("v"))), watcher);
 
-    assertThat(watcher.told).first().isEqualTo("0 of 1");
+    assertThat(watcher.updates).first().isEqualTo("0 of 1");
     var lines = watch("POST", "/api/v1/systems/local/volumes/v/trim", "");
     assertThat(lines.headers().firstValue("Content-Type")).hasValue("application/x-ndjson");
     assertThat(lines.body()).startsWith("{\"done\":0,\"total\":1}\n");

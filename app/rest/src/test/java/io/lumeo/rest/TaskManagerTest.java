@@ -59,7 +59,7 @@ class TaskManagerTest {
     assertThat((Long) task.get("total")).isPositive().isEqualTo(task.get("done"));
     assertThat(RestApiFixture.tree(api.sendAsOwner("GET", "/api/v1/tasks?limit=1", "")))
         .isEqualTo(List.of(task));
-    assertThat(api.deeds).as("a change of storage records itself").isEmpty();
+    assertThat(api.auditEvents).as("a change of storage records itself").isEmpty();
   }
 
   @Test

@@ -79,10 +79,10 @@ final class ApiClient implements AutoCloseable {
   }
 
   /// Asserts that the request is rejected with the given status and message.
-  void refused(int status, String words, String method, String path, String body)
+  void refused(int status, String expectedText, String method, String path, String body)
       throws IOException, InterruptedException {
     var response = send(method, path, body);
-    assertThat(response.body()).as(path).contains(words);
+    assertThat(response.body()).as(path).contains(expectedText);
     assertThat(response.statusCode()).as(response.body()).isEqualTo(status);
   }
 

@@ -31,14 +31,14 @@ final class LumeoInProcess {
 
   /// Runs a command in the given environment.
   static LumeoProcess.Outcome run(String command, Path directory, ProcessEnvironment around) {
-    var words = command.replace("DIR", directory.toString()).split(" ", -1);
+    var arguments = command.replace("DIR", directory.toString()).split(" ", -1);
     var text = new StringWriter();
     var out = new PrintWriter(text);
     var console =
         new CliConsole(new BufferedReader(Reader.nullReader()), out, out, () -> false, "lumeo");
     int exitCode =
-        LumeoCommand.commandLine(console, Main.entries(around, console, new AtOnce()), words)
-            .execute(words);
+        LumeoCommand.commandLine(console, Main.entries(around, console, new AtOnce()), arguments)
+            .execute(arguments);
     return new LumeoProcess.Outcome(exitCode, text.toString());
   }
 

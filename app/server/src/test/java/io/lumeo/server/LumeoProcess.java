@@ -36,8 +36,8 @@ final class LumeoProcess implements AutoCloseable {
 
   /// Starts the server and waits until it is ready.
   static LumeoProcess up(Path directory) throws Exception {
-    var words = List.of("up", directory.toString(), "--rest", "0");
-    return up(command(words), directory);
+    var arguments = List.of("up", directory.toString(), "--rest", "0");
+    return up(command(arguments), directory);
   }
 
   /// Starts the server in a separate network namespace. Needs root.
@@ -97,8 +97,8 @@ final class LumeoProcess implements AutoCloseable {
 
   /// Starts `lumeo serve` with LVM commands delegated to a root helper.
   static LumeoProcess helped(Path configuration, Path log, Path helper) throws Exception {
-    var words = List.of("serve", "--config", configuration.toString());
-    var command = command(MainWithRootHelper.class, words);
+    var arguments = List.of("serve", "--config", configuration.toString());
+    var command = command(MainWithRootHelper.class, arguments);
     command.environment().put(MainWithRootHelper.HELPER, helper.toString());
     return serving(command, log);
   }
@@ -130,21 +130,21 @@ final class LumeoProcess implements AutoCloseable {
   }
 
   /// Returns the full command line.
-  static List<String> words(String... words) {
-    return command(List.of(words)).command();
+  static List<String> commandLine(String... arguments) {
+    return command(List.of(arguments)).command();
   }
 
-  private static ProcessBuilder command(List<String> words) {
+  private static ProcessBuilder command(List<String> arguments) {
     return started(
         List.of(
             "JAVA_HOME=" + System.getProperty("java.home"),
             Launcher.OPTIONS_VARIABLE + "=" + Launcher.SHORT_LIVED,
             Launcher.path()),
-        words);
+        arguments);
   }
 
   /// Without the launcher and its caches, on the class path of the tests.
-  private static ProcessBuilder command(Class<?> main, List<String> words) {
+  private static ProcessBuilder command(Class<?> main, List<String> arguments) {
     return started(
         List.of(
             ProcessHandle.current().info().command().orElseThrow(),
@@ -157,26 +157,26 @@ final class LumeoProcess implements AutoCloseable {
             "-cp",
             System.getProperty("java.class.path"),
             main.getName()),
-        words);
+        arguments);
   }
 
-  private static ProcessBuilder started(List<String> program, List<String> words) {
+  private static ProcessBuilder started(List<String> program, List<String> arguments) {
     // Tests that run in the background of a script, or under nohup, inherit an ignored SIGINT or
     // SIGHUP, which a JVM respects.
     var line = new ArrayList<>(List.of("env", "--default-signal=INT,HUP"));
     line.addAll(program);
-    line.addAll(words);
+    line.addAll(arguments);
     return new ProcessBuilder(line).redirectErrorStream(true);
   }
 
   /// Runs a command to completion.
-  static Outcome run(String... words) throws Exception {
-    return run(command(List.of(words)));
+  static Outcome run(String... arguments) throws Exception {
+    return run(command(List.of(arguments)));
   }
 
   /// Runs a command in the given working directory, without specifying a pool directory.
-  static Outcome runIn(Path workingDirectory, String... words) throws Exception {
-    return run(in(workingDirectory, command(List.of(words))));
+  static Outcome runIn(Path workingDirectory, String... arguments) throws Exception {
+    return run(in(workingDirectory, command(List.of(arguments))));
   }
 
   private static Outcome run(ProcessBuilder command) throws Exception {

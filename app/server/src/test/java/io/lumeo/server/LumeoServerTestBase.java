@@ -18,11 +18,11 @@ abstract class LumeoServerTestBase {
     return LumeoServer.start(ServerOptions.onFreePorts(directory));
   }
 
-  static PoolFormatOptions format(String... words) {
+  static PoolFormatOptions format(String... arguments) {
     var format = new PoolFormatOptions();
     new CommandLine(format)
         .registerConverter(ByteSize.class, new ByteSize.Converter())
-        .parseArgs(words);
+        .parseArgs(arguments);
     return format;
   }
 

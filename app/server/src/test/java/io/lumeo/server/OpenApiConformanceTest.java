@@ -260,13 +260,13 @@ class OpenApiConformanceTest {
 
   @Test
   void theManualHasEveryOperation() throws IOException {
-    var told = new TreeSet<String>();
+    var documented = new TreeSet<String>();
     for (var line : Files.readAllLines(RepositoryPaths.path(Path.of("docs/reference/rest.md")))) {
       if (line.startsWith("| `")) {
-        told.addAll(operationsOf(line.split("\\|", 3)[1]));
+        documented.addAll(operationsOf(line.split("\\|", 3)[1]));
       }
     }
-    assertThat(told)
+    assertThat(documented)
         .isEqualTo(new TreeSet<>(document.operations().stream().map(Operation::toString).toList()));
   }
 

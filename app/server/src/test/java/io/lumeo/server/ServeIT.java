@@ -128,7 +128,7 @@ class ServeIT {
   @Test
   void processStartedInTerminalExitsWithIt() throws Exception {
     var pool = directory.resolve("pool");
-    var words = LumeoProcess.words("up", pool.toString(), "--nbd", "none", "--rest", "0");
+    var words = LumeoProcess.commandLine("up", pool.toString(), "--nbd", "none", "--rest", "0");
     var command = new java.util.ArrayList<>(java.util.List.of("python3", "-c", TERMINAL));
     command.addAll(words);
     var process = new ProcessBuilder(command).redirectErrorStream(true).start();

@@ -26,8 +26,8 @@ final class ValidRequests {
   ValidRequests(Map<String, String> names) throws IOException {
     this.names = names;
     for (var line : TestTables.lines("valid-requests.txt")) {
-      var words = line.split(" +", 3);
-      particulars.put(words[0] + " " + words[1], words[2]);
+      var columns = line.split(" +", 3);
+      particulars.put(columns[0] + " " + columns[1], columns[2]);
     }
     this.unused = new HashSet<>(particulars.keySet());
   }

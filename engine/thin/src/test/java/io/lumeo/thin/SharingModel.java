@@ -393,18 +393,18 @@ public final class SharingModel {
         expected.put(block, ExtentState.DATA);
       }
     });
-    var told = new TreeMap<Long, ExtentState>();
+    var reported = new TreeMap<Long, ExtentState>();
     device(newer)
         .changes(
             device(older),
             0,
             (offset, length, state) -> {
               for (long at = offset; at < offset + length; at += BLOCK_BYTES) {
-                told.put(at / BLOCK_BYTES, state);
+                reported.put(at / BLOCK_BYTES, state);
               }
               return true;
             });
-    assertThat(told).as("changes from %s to %s", older, newer).isEqualTo(expected);
+    assertThat(reported).as("changes from %s to %s", older, newer).isEqualTo(expected);
   }
 
   /// Whether there is a metadata snapshot.

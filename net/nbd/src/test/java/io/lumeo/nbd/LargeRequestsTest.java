@@ -150,19 +150,19 @@ class LargeRequestsTest {
     for (int i = 0; i < marks; i++) {
       server.device.write(2L * i * BLOCK, MemorySegment.ofArray(new byte[] {1}));
     }
-    var told = new ArrayList<ReportedExtent>();
+    var reported = new ArrayList<ReportedExtent>();
     try (var client = server.structured()) {
       var first = status(client, 0, LONGEST, 0);
       assertThat(first).hasSize(MAX_DESCRIPTORS);
-      told.addAll(first);
-      for (long at = end(first); at < LONGEST; at = end(told)) {
-        told.addAll(status(client, at, LONGEST - at, 0));
+      reported.addAll(first);
+      for (long at = end(first); at < LONGEST; at = end(reported)) {
+        reported.addAll(status(client, at, LONGEST - at, 0));
       }
     }
-    assertThat(told).hasSize(2 * marks);
+    assertThat(reported).hasSize(2 * marks);
     for (int i = 0; i < marks; i++) {
-      assertThat(told.get(2 * i)).isEqualTo(new ReportedExtent(2L * i * BLOCK, BLOCK, 0));
-      assertThat(told.get(2 * i + 1).isHole()).isTrue();
+      assertThat(reported.get(2 * i)).isEqualTo(new ReportedExtent(2L * i * BLOCK, BLOCK, 0));
+      assertThat(reported.get(2 * i + 1).isHole()).isTrue();
     }
 
     var data = new ArrayList<Long>();
@@ -218,18 +218,18 @@ class LargeRequestsTest {
     assertThat(chunk.done()).isTrue();
     ByteBuffer body = chunk.body();
     assertThat(body.getInt()).isEqualTo(1);
-    var told = new ArrayList<ReportedExtent>();
+    var reported = new ArrayList<ReportedExtent>();
     long at = offset;
     while (body.hasRemaining()) {
       long bytes = Integer.toUnsignedLong(body.getInt());
-      told.add(new ReportedExtent(at, bytes, body.getInt()));
+      reported.add(new ReportedExtent(at, bytes, body.getInt()));
       at += bytes;
     }
     assertThat(at).as("the end of what is told").isLessThanOrEqualTo(offset + lengthBytes);
-    return told;
+    return reported;
   }
 
-  private static long end(List<ReportedExtent> told) {
-    return told.getLast().offset() + told.getLast().lengthBytes();
+  private static long end(List<ReportedExtent> reported) {
+    return reported.getLast().offset() + reported.getLast().lengthBytes();
   }
 }

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// host is remote.
 class AgentCommandCountTest {
   @TempDir Path directory;
-  private AgentFixture place;
+  private AgentFixture fixture;
   private HostWorkerHarness agent;
   private final SimulatedHost host = new SimulatedHost();
   private final List<String> ran = new ArrayList<>();
@@ -44,8 +44,8 @@ class AgentCommandCountTest {
 
   @BeforeEach
   void open() throws IOException, InterruptedException {
-    place = new AgentFixture(directory);
-    place.configure(
+    fixture = new AgentFixture(directory);
+    fixture.configure(
         """
         policies:
           - id: hourly
@@ -56,9 +56,9 @@ class AgentCommandCountTest {
         """);
     host.thick("data", 50).with("ext4", "/srv");
     host.thick("logs", 50).with("xfs", "/var/log");
-    agent = new HostWorkerHarness(place, new Counted(), directory, new Random(1));
+    agent = new HostWorkerHarness(fixture, new Counted(), directory, new Random(1));
     assertThat(agent.round()).isEmpty();
-    place.time.pass(Duration.ofHours(1));
+    fixture.time.pass(Duration.ofHours(1));
     assertThat(agent.round()).isEmpty();
     agent.work.monitor(); // picks up the changes from that round's snapshots
     ran.clear();
@@ -66,22 +66,22 @@ class AgentCommandCountTest {
 
   @AfterEach
   void close() throws IOException {
-    place.close();
+    fixture.close();
   }
 
   @Test
   void aQuietRoundIsOneCommand() throws Exception {
-    place.time.pass(Duration.ofSeconds(30));
+    fixture.time.pass(Duration.ofSeconds(30));
     agent.work.monitor();
     assertThat(ran).containsExactly("dmsetup status");
   }
 
   @Test
   void eachSnapshotOfARunTakesSixCommands() throws Exception {
-    place.time.pass(Duration.ofMinutes(59));
+    fixture.time.pass(Duration.ofMinutes(59));
     agent.work.snapshot();
     ran.clear();
-    place.time.pass(Duration.ofMinutes(1));
+    fixture.time.pass(Duration.ofMinutes(1));
     agent.work.snapshot();
     assertThat(ran)
         .containsExactly(

@@ -175,28 +175,28 @@ class AgentComponentsTest {
   @Test
   void countsOfRunsNeverFall(@TempDir Path directory) throws Exception {
     var task = RecurringHostJob.snapshot("hourly");
-    try (var place = new AgentFixture(directory)) {
+    try (var fixture = new AgentFixture(directory)) {
       for (var hour = 0; hour < 600; hour++) {
         var at = AgentFixture.START.plus(Duration.ofHours(hour));
         var result = hour % 3 == 0 ? JobRunRecord.Result.FAILED : JobRunRecord.Result.DONE;
-        place.runs().add(task, "host", at, new JobRunRecord.End(at, result, ""));
-        assertThat(place.runs().counts(task, "host").values().stream().mapToLong(n -> n).sum())
+        fixture.runs().add(task, "host", at, new JobRunRecord.End(at, result, ""));
+        assertThat(fixture.runs().counts(task, "host").values().stream().mapToLong(n -> n).sum())
             .isEqualTo(hour + 1);
       }
-      place.runs().prune(AgentFixture.START.plus(Duration.ofDays(1000)));
-      place.restart();
-      assertThat(place.runs().latest(task, "host", 1000)).hasSizeLessThan(600);
-      assertThat(place.runs().counts(task, "host"))
+      fixture.runs().prune(AgentFixture.START.plus(Duration.ofDays(1000)));
+      fixture.restart();
+      assertThat(fixture.runs().latest(task, "host", 1000)).hasSizeLessThan(600);
+      assertThat(fixture.runs().counts(task, "host"))
           .isEqualTo(Map.of(JobRunRecord.Result.FAILED, 200L, JobRunRecord.Result.DONE, 400L));
       var at = AgentFixture.START.plus(Duration.ofDays(100));
-      place.runs().begin(task, "host", at, at, at);
-      place
+      fixture.runs().begin(task, "host", at, at, at);
+      fixture
           .runs()
           .end(
-              place.runs().last(task, "host").orElseThrow(),
+              fixture.runs().last(task, "host").orElseThrow(),
               new JobRunRecord.End(at, JobRunRecord.Result.PARTIAL, ""));
-      assertThat(place.runs().counts(task, "host")).containsEntry(JobRunRecord.Result.PARTIAL, 1L);
-      assertThat(place.runs().counts(task, "other")).isEmpty();
+      assertThat(fixture.runs().counts(task, "host")).containsEntry(JobRunRecord.Result.PARTIAL, 1L);
+      assertThat(fixture.runs().counts(task, "other")).isEmpty();
     }
   }
 
@@ -265,9 +265,9 @@ class AgentComponentsTest {
   @Test
   void runsAreForgottenAfterAWhileButForTheLastAndTheLastSuccess(@TempDir Path directory)
       throws Exception {
-    try (var place = new AgentFixture(directory)) {
+    try (var fixture = new AgentFixture(directory)) {
       var task = RecurringHostJob.snapshot("p");
-      var runs = place.runs();
+      var runs = fixture.runs();
       var start = AgentFixture.START;
       for (var day = 0; day < 10; day++) {
         var at = start.plus(Duration.ofDays(day));

@@ -512,9 +512,9 @@ class AgentTest {
   /// Only a restart recovers from a hung thread.
   @Test
   void theWatchdogIsFedAsLongAsEverythingComesRound() throws Exception {
-    var told = ScriptedCommandRunner.answering(_ -> ScriptedCommandRunner.success(""));
+    var notifyRunner = ScriptedCommandRunner.answering(_ -> ScriptedCommandRunner.success(""));
     var environment = Map.of("NOTIFY_SOCKET", "/run/here", "WATCHDOG_USEC", "60000000");
-    var supervisor = SystemdNotifier.of(name -> Optional.ofNullable(environment.get(name)), told);
+    var supervisor = SystemdNotifier.of(name -> Optional.ofNullable(environment.get(name)), notifyRunner);
     watching.hanging = new CountDownLatch(1);
     start(supervisor);
     for (var minutes = 0; minutes <= 60; minutes += 5) {
@@ -523,17 +523,17 @@ class AgentTest {
       await().until(() -> watching.performed.size() > before);
     }
     reloaded(); // all earlier notifications have been sent
-    var fed = told.executed().size();
+    var fed = notifyRunner.executed().size();
     reloaded();
     reloaded();
     assertThat(fed).isGreaterThan(5);
-    assertThat(told.executed()).hasSize(fed);
+    assertThat(notifyRunner.executed()).hasSize(fed);
 
     watching.hanging.countDown();
     await()
         .until(() -> {
           time.pass(Duration.ofSeconds(30));
-          return told.executed().size() > fed;
+          return notifyRunner.executed().size() > fed;
         });
   }
 
@@ -690,8 +690,8 @@ class AgentTest {
   void asAProcessItReloadsAtSighupAndEndsWhenInterrupted() throws Exception {
     var ended = new CopyOnWriteArrayList<Exception>();
     var heard = new ConcurrentHashMap<String, Runnable>();
-    var told = ScriptedCommandRunner.answering(_ -> ScriptedCommandRunner.success(""));
-    var supervisor = SystemdNotifier.of(name -> Optional.of("/run/" + name), told);
+    var notifyRunner = ScriptedCommandRunner.answering(_ -> ScriptedCommandRunner.success(""));
+    var supervisor = SystemdNotifier.of(name -> Optional.of("/run/" + name), notifyRunner);
     var process =
         Thread.ofPlatform()
             .start(() -> {
@@ -708,7 +708,7 @@ class AgentTest {
     process.interrupt();
     process.join();
 
-    assertThat(told.executed())
+    assertThat(notifyRunner.executed())
         .singleElement()
         .hasToString("systemd-notify --ready '--status=managing 1 host'");
     assertThat(ended).singleElement().isInstanceOf(InterruptedException.class);

@@ -17,14 +17,14 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests a full file system that cannot grow: ext4 rejects a resize while it has a recorded error.
 class FileSystemResizeFailureTest {
   @TempDir Path directory;
-  private AgentFixture place;
+  private AgentFixture fixture;
   private SimulatedHost host;
   private HostWorkerHarness agent;
 
   @BeforeEach
   void open() throws IOException {
-    place = new AgentFixture(directory);
-    place.configure(
+    fixture = new AgentFixture(directory);
+    fixture.configure(
         """
         growth:
           - name: data
@@ -36,18 +36,18 @@ class FileSystemResizeFailureTest {
         """);
     host = new SimulatedHost();
     host.thick("data", 50).with("ext4", "/srv").damaged(true);
-    agent = new HostWorkerHarness(place, host, directory, new Random(1));
+    agent = new HostWorkerHarness(fixture, host, directory, new Random(1));
   }
 
   @AfterEach
   void close() throws IOException {
-    place.close();
+    fixture.close();
   }
 
   private void someHours() throws IOException, InterruptedException {
     for (var poll = 0; poll < 10; poll++) {
       agent.round();
-      place.time.pass(Duration.ofMinutes(20));
+      fixture.time.pass(Duration.ofMinutes(20));
     }
   }
 
@@ -55,7 +55,7 @@ class FileSystemResizeFailureTest {
   void itIsGivenOneStepOfItsGroupAndNoMore() throws Exception {
     someHours();
     assertThat(host.named("data").extents()).isEqualTo(60);
-    assertThat(place.problems().of("host"))
+    assertThat(fixture.problems().of("host"))
         .extracting(Problem::code)
         .contains(ProblemCode.EXTENSION_FAILED);
 
@@ -64,6 +64,6 @@ class FileSystemResizeFailureTest {
     assertThat(host.isHalfGrown()).isFalse();
     someHours();
     assertThat(host.named("data").extents()).as("it grows again").isGreaterThan(70);
-    assertThat(place.problems().of("host")).isEmpty();
+    assertThat(fixture.problems().of("host")).isEmpty();
   }
 }

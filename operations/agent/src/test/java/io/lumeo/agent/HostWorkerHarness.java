@@ -22,13 +22,13 @@ final class HostWorkerHarness {
 
   /// @param commands the command runner of the managed host
   /// @param directory the directory for journals and locks
-  HostWorkerHarness(AgentFixture place, CommandRunner commands, Path directory, Random random) {
-    this(place, commands, directory, random, new InstallationId("0123456789abcdef"));
+  HostWorkerHarness(AgentFixture fixture, CommandRunner commands, Path directory, Random random) {
+    this(fixture, commands, directory, random, new InstallationId("0123456789abcdef"));
   }
 
   /// Creates one of several installations that manage the host.
   HostWorkerHarness(
-      AgentFixture place,
+      AgentFixture fixture,
       CommandRunner commands,
       Path directory,
       Random random,
@@ -40,17 +40,17 @@ final class HostWorkerHarness {
                 commands,
                 Duration.ofMinutes(2),
                 directory,
-                place.time,
+                fixture.time,
                 new Random(random.nextLong())));
     work =
         new HostWorker(
             setup,
-            place.state(),
+            fixture.state(),
             new NoOpMonitoring(),
-            new ClockJumpDetector(place.time),
+            new ClockJumpDetector(fixture.time),
             _ -> Optional.empty(),
             () -> false);
-    place.changes().subscribe((_, isInDoubt) -> work.changed(isInDoubt));
+    fixture.changes().subscribe((_, isInDoubt) -> work.changed(isInDoubt));
   }
 
   /// Runs one round of each agent loop in sequence. A failure does not stop the other loops.

@@ -45,10 +45,10 @@ class HostWorkerTest {
   void aRefreshThatFailsIsTriedAgainAtTheNextPoll(@TempDir Path directory) throws Exception {
     var host = new SimulatedHost();
     var arguments = new ArrayList<String>();
-    try (var place = new AgentFixture(directory)) {
-      place.configure("policies: []");
+    try (var fixture = new AgentFixture(directory)) {
+      fixture.configure("policies: []");
       var work =
-          new HostWorkerHarness(place, new Recording(host, arguments), directory, new Random(1))
+          new HostWorkerHarness(fixture, new Recording(host, arguments), directory, new Random(1))
               .work;
       work.monitor();
       arguments.clear();
@@ -68,12 +68,12 @@ class HostWorkerTest {
 
   @Test
   void aFileSystemThatFillsInBurstsGrowsAtEachPoll(@TempDir Path directory) throws Exception {
-    try (var place = new AgentFixture(directory)) {
-      place.configure("growth: [{name: h, volume: v, step: 300M, maximum: 2G}]");
+    try (var fixture = new AgentFixture(directory)) {
+      fixture.configure("growth: [{name: h, volume: v, step: 300M, maximum: 2G}]");
       // As on pools and clusters, the plan to grow a file system is never empty.
       var rack =
           new ForwardingStorageSystem(
-              new FakeDriver().open("host", Map.of(), directory, place.time)) {
+              new FakeDriver().open("host", Map.of(), directory, fixture.time)) {
             @Override
             public Plan plan(Change change) throws StorageSystemException {
               return super.plan(
@@ -90,14 +90,14 @@ class HostWorkerTest {
       var work =
           new HostWorker(
               AgentFixture.host(rack, new SimulatedHost()),
-              place.state(),
+              fixture.state(),
               new HostWorkerHarness.NoOpMonitoring(),
-              new ClockJumpDetector(place.time),
+              new ClockJumpDetector(fixture.time),
               _ -> Optional.empty(),
               () -> false);
 
       for (long mebibytes : List.of(600L, 900L)) {
-        assertThat(work.monitor()).isEqualTo(place.time.instant().plusSeconds(5));
+        assertThat(work.monitor()).isEqualTo(fixture.time.instant().plusSeconds(5));
         contents.write(volume, 280L << 20);
         work.monitor();
         assertThat(contents.contents().volume(volume).orElseThrow().sizeBytes())

@@ -19,15 +19,15 @@ import org.junit.jupiter.api.io.TempDir;
 /// A running agent removes the leftovers of an inspection without a restart.
 class InspectionCleanupTest {
   @TempDir Path directory;
-  private AgentFixture place;
+  private AgentFixture fixture;
   private final SimulatedHost host = new SimulatedHost();
   private boolean isWeak;
   private boolean isLost;
 
   @BeforeEach
   void open() throws IOException {
-    place = new AgentFixture(directory);
-    place.configure(
+    fixture = new AgentFixture(directory);
+    fixture.configure(
         """
         policies:
           - id: hourly
@@ -43,7 +43,7 @@ class InspectionCleanupTest {
 
   @AfterEach
   void close() throws IOException {
-    place.close();
+    fixture.close();
   }
 
   /// Drops the connection when the inspection clone is about to be removed.
@@ -66,18 +66,18 @@ class InspectionCleanupTest {
 
   @Test
   void theCloneOfAnInspectionGoesWhenTheHostAnswersAgain() throws Exception {
-    var agent = new HostWorkerHarness(place, new Remote(), directory, new Random(1));
+    var agent = new HostWorkerHarness(fixture, new Remote(), directory, new Random(1));
     agent.round();
-    place.time.pass(Duration.ofHours(1));
+    fixture.time.pass(Duration.ofHours(1));
     agent.round();
-    place.time.pass(Duration.ofMinutes(30));
+    fixture.time.pass(Duration.ofMinutes(30));
     isWeak = true;
     agent.work.maintain();
     assertThat(host.shape()).contains("lumeo-verify-");
 
     isWeak = false;
     isLost = false;
-    place.time.pass(Duration.ofMinutes(5));
+    fixture.time.pass(Duration.ofMinutes(5));
     agent.work.monitor();
     assertThat(host.shape()).doesNotContain("lumeo-verify-");
   }

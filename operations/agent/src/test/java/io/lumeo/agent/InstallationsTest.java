@@ -28,21 +28,21 @@ class InstallationsTest {
 
   @AfterEach
   void close() throws IOException {
-    for (var place : places) {
-      place.close();
+    for (var fixture : places) {
+      fixture.close();
     }
   }
 
   private final class Site {
-    private final AgentFixture place;
+    private final AgentFixture fixture;
     private final InstallationId installation;
     private final HostWorkerHarness agent;
 
     Site(String name, int kept) throws IOException {
       var own = Files.createDirectories(directory.resolve(name));
-      place = new AgentFixture(own);
-      places.add(place);
-      place.configure(
+      fixture = new AgentFixture(own);
+      places.add(fixture);
+      fixture.configure(
           """
           policies:
             - id: nightly
@@ -54,12 +54,12 @@ class InstallationsTest {
           """
               .formatted(kept));
       installation =
-          InstallationId.open(place.state().database(), own, new Random(name.hashCode()));
-      agent = new HostWorkerHarness(place, host, own, new Random(name.hashCode()), installation);
+          InstallationId.open(fixture.state().database(), own, new Random(name.hashCode()));
+      agent = new HostWorkerHarness(fixture, host, own, new Random(name.hashCode()), installation);
     }
 
     void hourPasses() throws IOException, InterruptedException {
-      place.time.pass(Duration.ofHours(1));
+      fixture.time.pass(Duration.ofHours(1));
       assertThat(agent.round()).isEmpty();
     }
 

@@ -44,7 +44,7 @@ class LongCommandsTest {
       """;
 
   @TempDir Path directory;
-  private AgentFixture place;
+  private AgentFixture fixture;
   private final SimulatedHost host = new SimulatedHost();
   private HostWorkerHarness agent;
 
@@ -75,20 +75,20 @@ class LongCommandsTest {
 
   @BeforeEach
   void open() throws IOException, InterruptedException {
-    place = new AgentFixture(directory);
-    place.configure(RULES);
+    fixture = new AgentFixture(directory);
+    fixture.configure(RULES);
     host.pool("pool", 200);
     host.thin("home", "pool", 100).with("ext4", "/home");
-    agent = new HostWorkerHarness(place, new Slow(), directory, new Random(1));
+    agent = new HostWorkerHarness(fixture, new Slow(), directory, new Random(1));
     assertThat(agent.round()).isEmpty();
-    place.time.pass(Duration.ofHours(1));
+    fixture.time.pass(Duration.ofHours(1));
     assertThat(agent.round()).isEmpty();
-    place.time.pass(Duration.ofMinutes(30));
+    fixture.time.pass(Duration.ofMinutes(30));
   }
 
   @AfterEach
   void close() throws IOException {
-    place.close();
+    fixture.close();
   }
 
   @Test
@@ -107,20 +107,20 @@ class LongCommandsTest {
     agent.work.maintain();
 
     assertThat(host.named("pool").extents()).isEqualTo(240);
-    assertThat(place.results("grow.pool-data")).containsExactly(AuditResult.DONE);
-    assertThat(place.results("volume.trim").getLast()).isEqualTo(AuditResult.DONE);
+    assertThat(fixture.results("grow.pool-data")).containsExactly(AuditResult.DONE);
+    assertThat(fixture.results("volume.trim").getLast()).isEqualTo(AuditResult.DONE);
   }
 
   private Duration untilCut() throws Exception {
-    var began = place.time.instant();
+    var began = fixture.time.instant();
     meanwhile =
         command -> {
-          place.time.pass(command.timeout());
+          fixture.time.pass(command.timeout());
           throw new HostCommandException.TimedOut(command + " did not end in time");
         };
     agent.work.maintain();
     program = "";
-    return Duration.between(began, place.time.instant());
+    return Duration.between(began, fixture.time.instant());
   }
 
   @Test
@@ -129,12 +129,12 @@ class LongCommandsTest {
 
     assertThat(untilCut()).isEqualTo(Duration.ofMinutes(10));
 
-    assertThat(place.runs().last(RecurringHostJob.trim("often"), "host").orElseThrow().succeeded())
+    assertThat(fixture.runs().last(RecurringHostJob.trim("often"), "host").orElseThrow().succeeded())
         .isFalse();
-    place.time.pass(Duration.ofHours(1));
+    fixture.time.pass(Duration.ofHours(1));
     assertThat(agent.round()).isEmpty();
-    assertThat(place.results("volume.trim").getLast()).isEqualTo(AuditResult.DONE);
-    assertThat(place.recorder().open("host")).isEmpty();
+    assertThat(fixture.results("volume.trim").getLast()).isEqualTo(AuditResult.DONE);
+    assertThat(fixture.recorder().open("host")).isEmpty();
   }
 
   @Test
@@ -143,10 +143,10 @@ class LongCommandsTest {
 
     assertThat(untilCut()).isEqualTo(Duration.ofMinutes(20));
 
-    assertThat(place.results("snapshot.verify").getLast()).isEqualTo(AuditResult.FAILED);
+    assertThat(fixture.results("snapshot.verify").getLast()).isEqualTo(AuditResult.FAILED);
     assertThat(host.find("home").isPresent()).isTrue();
-    place.time.pass(Duration.ofHours(1));
+    fixture.time.pass(Duration.ofHours(1));
     assertThat(agent.round()).isEmpty();
-    assertThat(place.results("snapshot.verify").getLast()).isEqualTo(AuditResult.DONE);
+    assertThat(fixture.results("snapshot.verify").getLast()).isEqualTo(AuditResult.DONE);
   }
 }

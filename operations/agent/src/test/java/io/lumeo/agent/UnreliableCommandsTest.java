@@ -92,7 +92,7 @@ class UnreliableCommandsTest {
   /// One host and the successive agents that manage it.
   private static final class Simulation implements AutoCloseable {
     private final Path directory;
-    private final AgentFixture place;
+    private final AgentFixture fixture;
     private final SimulatedHost host = new SimulatedHost();
     private final List<List<String>> unrecorded = new ArrayList<>();
     private final Random random;
@@ -106,8 +106,8 @@ class UnreliableCommandsTest {
           Files.isWritable(memory)
               ? Files.createTempDirectory(memory, "story")
               : Files.createTempDirectory("story");
-      place = new AgentFixture(directory);
-      place.configure(RULES);
+      fixture = new AgentFixture(directory);
+      fixture.configure(RULES);
       host.thick("data", 50).with("ext4", "/srv");
       host.thick("archive", 50).with("xfs", "/archive");
       host.withBlankDevice("/dev/spare");
@@ -117,7 +117,7 @@ class UnreliableCommandsTest {
       host.beforeEachChange(arguments -> {
         // An inspection clone is covered by the audit records of its inspection.
         var isInspection = arguments.toString().contains("lumeo-verify-");
-        if (!isInspection && place.recorder().open("host").isEmpty()) {
+        if (!isInspection && fixture.recorder().open("host").isEmpty()) {
           unrecorded.add(arguments);
         }
       });
@@ -125,7 +125,7 @@ class UnreliableCommandsTest {
     }
 
     private HostWorkerHarness agent() {
-      return new HostWorkerHarness(place, host, directory, random);
+      return new HostWorkerHarness(fixture, host, directory, random);
     }
 
     /// Runs a round, restarting the agent if it is killed.
@@ -135,14 +135,14 @@ class UnreliableCommandsTest {
             .allSatisfy(failed -> assertThat(failed).hasMessageNotContaining("null"));
       } catch (SimulatedHost.SimulatedCrash killed) {
         kills++;
-        place.restart();
+        fixture.restart();
         agent = agent();
       }
     }
 
     @Override
     public void close() throws IOException {
-      place.close();
+      fixture.close();
       try (var files = Files.walk(directory)) {
         for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
           Files.delete(file);
@@ -158,7 +158,7 @@ class UnreliableCommandsTest {
       story.round();
       var problems = List.of(SimulatedHost.InjectedFault.values());
       for (var run = 0; run < RUNS; run++) {
-        story.place.time.pass(Duration.ofMinutes(30 + random.nextInt(40)));
+        story.fixture.time.pass(Duration.ofMinutes(30 + random.nextInt(40)));
         story.host.fill("pool", random.nextBoolean() ? "85.00" : "40.00");
         story.host.inject(problems.get(random.nextInt(problems.size())), random.nextInt(40));
         story.round();
@@ -167,7 +167,7 @@ class UnreliableCommandsTest {
       story.host.heal();
       story.host.fill("pool", "40.00");
       for (var round = 0; round < 3; round++) {
-        story.place.time.pass(Duration.ofHours(1));
+        story.fixture.time.pass(Duration.ofHours(1));
         story.round();
       }
       assertThat(story.unrecorded).as("changed without a record").isEmpty();
@@ -176,11 +176,11 @@ class UnreliableCommandsTest {
       checkRuns(story, "classic");
       assertThat(story.host.hasFile("/run/frozen")).as("somebody still waits").isFalse();
       assertThat(story.host.shape()).contains("/dev/spare").doesNotContain("lumeo-verify-");
-      assertThat(story.place.results("snapshot.verify")).contains(AuditResult.DONE);
-      assertThat(story.place.results("volume.trim")).contains(AuditResult.DONE);
+      assertThat(story.fixture.results("snapshot.verify")).contains(AuditResult.DONE);
+      assertThat(story.fixture.results("volume.trim")).contains(AuditResult.DONE);
       assertThat(story.host.isHalfGrown()).isFalse();
-      assertThat(story.place.results("grow.file-system")).contains(AuditResult.DONE);
-      assertThat(story.place.results("snapshot.create")).contains(AuditResult.DONE);
+      assertThat(story.fixture.results("grow.file-system")).contains(AuditResult.DONE);
+      assertThat(story.fixture.results("snapshot.create")).contains(AuditResult.DONE);
     }
   }
 
@@ -189,24 +189,24 @@ class UnreliableCommandsTest {
   private static void checkHalfGrown(Simulation story) {
     if (story.host.isHalfGrown()) {
       assertThat(
-              !story.place.recorder().open("host").isEmpty()
-                  || !story.place.problems().of("host").isEmpty())
+              !story.fixture.recorder().open("host").isEmpty()
+                  || !story.fixture.problems().of("host").isEmpty())
           .isTrue();
     }
   }
 
   private static void checkRecord(Simulation story) throws IOException {
-    var records = story.place.records();
+    var records = story.fixture.records();
     var unended = new HashSet<>(hashes(records, true));
     unended.removeAll(hashes(records, false));
     // A hook's audit record is closed when its process exits, and a simulated kill ends no process.
     assertThat(unended)
         .allMatch(hash -> hash.startsWith("process-"))
         .hasSizeLessThanOrEqualTo(story.kills);
-    assertThat(story.place.recorder().open("host")).isEmpty();
-    assertThat(story.place.problems().of("host"))
+    assertThat(story.fixture.recorder().open("host")).isEmpty();
+    assertThat(story.fixture.problems().of("host"))
         .noneMatch(problem -> problem.code() == ProblemCode.PLAN_UNFINISHED);
-    assertThat(story.place.isIntact()).isTrue();
+    assertThat(story.fixture.isIntact()).isTrue();
   }
 
   private static Set<String> hashes(List<AuditRecord> records, boolean begun) {
@@ -221,12 +221,12 @@ class UnreliableCommandsTest {
   /// no lock leaked.
   private static void checkRuns(Simulation story, String policy) {
     var hourly = RecurringHostJob.snapshot(policy);
-    var runs = story.place.runs();
+    var runs = story.fixture.runs();
     var first = runs.firstSeen(hourly, "host").orElseThrow();
     var hours =
         ChronoUnit.HOURS.between(
             first.truncatedTo(ChronoUnit.HOURS),
-            story.place.time.instant().truncatedTo(ChronoUnit.HOURS));
+            story.fixture.time.instant().truncatedTo(ChronoUnit.HOURS));
     assertThat(runs.latest(hourly, "host", 100).size() + runs.skipped(hourly, "host"))
         .isEqualTo(hours);
     assertThat(runs.inProgress("host")).isEmpty();

@@ -410,7 +410,7 @@ class AlertEngineTest {
   }
 
   @Test
-  void aPolicySignalsItsLifeAndOneWithoutAnAddressDoesNot() throws IOException {
+  void onlyAPolicyWithAPingAddressIsPinged() throws IOException {
     try (var receiver = RecordingHttpServer.open()) {
       alerting.reconfigure(
           new Config(

@@ -20,72 +20,72 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class AlertEvaluatorTest {
-  private final EvaluatorHarness seen = new EvaluatorHarness();
+  private final EvaluatorHarness harness = new EvaluatorHarness();
 
   @Test
   void eachStepAndResolutionNotifiesOnce() {
-    seen.evaluate(up("db1"), snapshot(0.5));
-    assertThat(seen.notifications()).isEmpty();
-    seen.afterMinutes(2).evaluate(up("db1"), snapshot(0.71));
-    assertThat(seen.notifications()).containsExactly("FIRING warning SnapshotFull");
-    seen.afterMinutes(2).evaluate(up("db1"), snapshot(0.75));
-    assertThat(seen.notifications()).isEmpty();
-    seen.afterMinutes(2).evaluate(up("db1"), snapshot(0.80));
-    assertThat(seen.notifications()).containsExactly("WORSE warning SnapshotFull");
-    seen.afterMinutes(2).evaluate(up("db1"), snapshot(0.91));
-    assertThat(seen.notifications()).containsExactly("WORSE critical SnapshotFull");
-    seen.afterMinutes(2).evaluate(up("db1"), snapshot(0.2));
-    assertThat(seen.notifications()).isEmpty();
-    seen.afterMinutes(5).evaluate(up("db1"), snapshot(0.2));
-    assertThat(seen.notifications()).containsExactly("RESOLVED critical SnapshotFull");
-    seen.afterMinutes(5).evaluate(up("db1"), snapshot(0.2));
-    assertThat(seen.notifications()).isEmpty();
+    harness.evaluate(up("db1"), snapshot(0.5));
+    assertThat(harness.notifications()).isEmpty();
+    harness.afterMinutes(2).evaluate(up("db1"), snapshot(0.71));
+    assertThat(harness.notifications()).containsExactly("FIRING warning SnapshotFull");
+    harness.afterMinutes(2).evaluate(up("db1"), snapshot(0.75));
+    assertThat(harness.notifications()).isEmpty();
+    harness.afterMinutes(2).evaluate(up("db1"), snapshot(0.80));
+    assertThat(harness.notifications()).containsExactly("WORSE warning SnapshotFull");
+    harness.afterMinutes(2).evaluate(up("db1"), snapshot(0.91));
+    assertThat(harness.notifications()).containsExactly("WORSE critical SnapshotFull");
+    harness.afterMinutes(2).evaluate(up("db1"), snapshot(0.2));
+    assertThat(harness.notifications()).isEmpty();
+    harness.afterMinutes(5).evaluate(up("db1"), snapshot(0.2));
+    assertThat(harness.notifications()).containsExactly("RESOLVED critical SnapshotFull");
+    harness.afterMinutes(5).evaluate(up("db1"), snapshot(0.2));
+    assertThat(harness.notifications()).isEmpty();
   }
 
   @Test
   void briefConditionDoesNotNotify() {
-    seen.evaluate(up("db1"), latency(0.3));
-    assertThat(seen.state.alerts())
+    harness.evaluate(up("db1"), latency(0.3));
+    assertThat(harness.state.alerts())
         .singleElement()
         .satisfies(alert -> assertThat(alert.phase()).isEqualTo(Alert.Phase.PENDING));
-    seen.afterMinutes(4).evaluate(up("db1"), latency(0.3));
-    seen.afterMinutes(1).evaluate(up("db1"), latency(0.01));
-    assertThat(seen.notifications()).isEmpty();
-    assertThat(seen.state.alerts()).isEmpty();
+    harness.afterMinutes(4).evaluate(up("db1"), latency(0.3));
+    harness.afterMinutes(1).evaluate(up("db1"), latency(0.01));
+    assertThat(harness.notifications()).isEmpty();
+    assertThat(harness.state.alerts()).isEmpty();
   }
 
   @Test
   void notifiesAfterHoldTime() {
-    seen.evaluate(up("db1"), latency(0.1));
-    seen.after(Duration.ofSeconds(299)).evaluate(up("db1"), latency(0.1));
-    assertThat(seen.notifications()).isEmpty();
-    seen.after(Duration.ofSeconds(1)).evaluate(up("db1"), latency(0.1));
-    assertThat(seen.notifications()).containsExactly("FIRING warning LatencyHigh");
+    harness.evaluate(up("db1"), latency(0.1));
+    harness.after(Duration.ofSeconds(299)).evaluate(up("db1"), latency(0.1));
+    assertThat(harness.notifications()).isEmpty();
+    harness.after(Duration.ofSeconds(1)).evaluate(up("db1"), latency(0.1));
+    assertThat(harness.notifications()).containsExactly("FIRING warning LatencyHigh");
   }
 
   @Test
   void aValueBetweenTheThresholdAndItsMarginKeepsTheAlert() {
-    seen.evaluate(up("db1"), snapshot(0.70));
-    seen.notifications();
+    harness.evaluate(up("db1"), snapshot(0.70));
+    harness.notifications();
     for (var i = 0; i < 20; i++) {
-      seen.afterMinutes(2).evaluate(up("db1"), snapshot(i % 2 == 0 ? 0.69 : 0.71));
+      harness.afterMinutes(2).evaluate(up("db1"), snapshot(i % 2 == 0 ? 0.69 : 0.71));
     }
-    assertThat(seen.notifications()).isEmpty();
-    seen.afterMinutes(2).evaluate(up("db1"), snapshot(0.67));
-    seen.afterMinutes(6).evaluate(up("db1"), snapshot(0.67));
-    assertThat(seen.notifications()).containsExactly("RESOLVED warning SnapshotFull");
+    assertThat(harness.notifications()).isEmpty();
+    harness.afterMinutes(2).evaluate(up("db1"), snapshot(0.67));
+    harness.afterMinutes(6).evaluate(up("db1"), snapshot(0.67));
+    assertThat(harness.notifications()).containsExactly("RESOLVED warning SnapshotFull");
   }
 
   @Test
   void repeatsOnlyAfterRepeatInterval() {
-    seen.evaluate(up("db1"), snapshot(0.75));
-    seen.notifications();
-    seen.after(Duration.ofHours(4).minusSeconds(1)).evaluate(up("db1"), snapshot(0.75));
-    assertThat(seen.notifications()).isEmpty();
-    seen.after(Duration.ofSeconds(1)).evaluate(up("db1"), snapshot(0.75));
-    assertThat(seen.notifications()).containsExactly("STILL_FIRING warning SnapshotFull");
-    seen.after(Duration.ofHours(1)).evaluate(up("db1"), snapshot(0.75));
-    assertThat(seen.notifications()).isEmpty();
+    harness.evaluate(up("db1"), snapshot(0.75));
+    harness.notifications();
+    harness.after(Duration.ofHours(4).minusSeconds(1)).evaluate(up("db1"), snapshot(0.75));
+    assertThat(harness.notifications()).isEmpty();
+    harness.after(Duration.ofSeconds(1)).evaluate(up("db1"), snapshot(0.75));
+    assertThat(harness.notifications()).containsExactly("STILL_FIRING warning SnapshotFull");
+    harness.after(Duration.ofHours(1)).evaluate(up("db1"), snapshot(0.75));
+    assertThat(harness.notifications()).isEmpty();
   }
 
   @Test
@@ -94,33 +94,33 @@ class AlertEvaluatorTest {
     for (var minute = 0; minute < 24 * 60; minute++) {
       var full = minute % 20 < 8;
       turns += minute % 20 == 8 ? 1 : 0;
-      seen.afterMinutes(1).evaluate(up("db1"), snapshot(full ? 0.75 : 0.2));
+      harness.afterMinutes(1).evaluate(up("db1"), snapshot(full ? 0.75 : 0.2));
     }
     assertThat(turns).isEqualTo(72);
-    assertThat(seen.notifications().stream().filter(told -> told.startsWith("RESOLVED")))
+    assertThat(harness.notifications().stream().filter(notified -> notified.startsWith("RESOLVED")))
         .hasSizeLessThan(5);
   }
 
   @Test
   void quietDayResetsResolveDelay() {
     for (var i = 0; i < 6; i++) {
-      seen.after(Duration.ofHours(3)).evaluate(up("db1"), snapshot(0.75));
-      seen.afterMinutes(1).evaluate(up("db1"), snapshot(0.1));
-      seen.after(Duration.ofHours(3)).evaluate(up("db1"), snapshot(0.1));
+      harness.after(Duration.ofHours(3)).evaluate(up("db1"), snapshot(0.75));
+      harness.afterMinutes(1).evaluate(up("db1"), snapshot(0.1));
+      harness.after(Duration.ofHours(3)).evaluate(up("db1"), snapshot(0.1));
     }
-    seen.after(Duration.ofDays(2)).evaluate(up("db1"), snapshot(0.1));
-    assertThat(seen.state.alerts()).isEmpty();
-    seen.afterMinutes(1).evaluate(up("db1"), snapshot(0.75));
-    seen.afterMinutes(1).evaluate(up("db1"), snapshot(0.1));
-    seen.notifications();
-    seen.afterMinutes(5).evaluate(up("db1"), snapshot(0.1));
-    assertThat(seen.notifications()).containsExactly("RESOLVED warning SnapshotFull");
+    harness.after(Duration.ofDays(2)).evaluate(up("db1"), snapshot(0.1));
+    assertThat(harness.state.alerts()).isEmpty();
+    harness.afterMinutes(1).evaluate(up("db1"), snapshot(0.75));
+    harness.afterMinutes(1).evaluate(up("db1"), snapshot(0.1));
+    harness.notifications();
+    harness.afterMinutes(5).evaluate(up("db1"), snapshot(0.1));
+    assertThat(harness.notifications()).containsExactly("RESOLVED warning SnapshotFull");
   }
 
   @Test
   void alertsAreBatchedMostSevereFirst() {
-    seen.evaluate(up("db1"), snapshot("db1", "a", 0.75), snapshot("db1", "b", 0.95));
-    assertThat(seen.last.message())
+    harness.evaluate(up("db1"), snapshot("db1", "a", 0.75), snapshot("db1", "b", 0.95));
+    assertThat(harness.last.message())
         .hasValueSatisfying(message -> {
           assertThat(message.notices()).hasSize(2);
           assertThat(message.subject())
@@ -131,148 +131,148 @@ class AlertEvaluatorTest {
 
   @Test
   void aWarningSoonAfterAMessageWaitsForCompanyAndACriticalDoesNot() {
-    seen.evaluate(up("db1"), snapshot("db1", "a", 0.75));
-    seen.notifications();
-    seen.after(Duration.ofSeconds(15))
+    harness.evaluate(up("db1"), snapshot("db1", "a", 0.75));
+    harness.notifications();
+    harness.after(Duration.ofSeconds(15))
         .evaluate(up("db1"), snapshot("db1", "a", 0.75), snapshot("db1", "b", 0.75));
-    assertThat(seen.notifications()).isEmpty();
-    seen.after(Duration.ofSeconds(15))
+    assertThat(harness.notifications()).isEmpty();
+    harness.after(Duration.ofSeconds(15))
         .evaluate(
             up("db1"),
             snapshot("db1", "a", 0.75),
             snapshot("db1", "b", 0.75),
             snapshot("db1", "c", 0.95));
-    assertThat(seen.notifications())
+    assertThat(harness.notifications())
         .containsExactly("FIRING critical SnapshotFull", "FIRING warning SnapshotFull");
   }
 
   @Test
   void theAlertsOfAHostThatIsDownStayAsTheyAre() {
-    seen.evaluate(up("db1"), snapshot(0.95));
-    assertThat(seen.notifications()).hasSize(1);
-    seen.afterMinutes(10).evaluate(down("db1"));
-    seen.afterMinutes(10).evaluate(down("db1"));
-    assertThat(seen.notifications()).containsExactly("FIRING critical HostDown");
-    assertThat(seen.state.alerts()).hasSize(2);
-    seen.afterMinutes(10).evaluate(up("db1"), snapshot(0.95));
-    seen.afterMinutes(2).evaluate(up("db1"), snapshot(0.95));
-    assertThat(seen.notifications()).containsExactly("RESOLVED critical HostDown");
+    harness.evaluate(up("db1"), snapshot(0.95));
+    assertThat(harness.notifications()).hasSize(1);
+    harness.afterMinutes(10).evaluate(down("db1"));
+    harness.afterMinutes(10).evaluate(down("db1"));
+    assertThat(harness.notifications()).containsExactly("FIRING critical HostDown");
+    assertThat(harness.state.alerts()).hasSize(2);
+    harness.afterMinutes(10).evaluate(up("db1"), snapshot(0.95));
+    harness.afterMinutes(2).evaluate(up("db1"), snapshot(0.95));
+    assertThat(harness.notifications()).containsExactly("RESOLVED critical HostDown");
   }
 
   @Test
   void alertForObjectRemovedFromReachableHostIsResolved() {
-    seen.evaluate(up("db1"), snapshot(0.95));
-    seen.notifications();
-    seen.afterMinutes(1).evaluate(up("db1"));
-    seen.afterMinutes(6).evaluate(up("db1"));
-    assertThat(seen.notifications()).containsExactly("RESOLVED critical SnapshotFull");
+    harness.evaluate(up("db1"), snapshot(0.95));
+    harness.notifications();
+    harness.afterMinutes(1).evaluate(up("db1"));
+    harness.afterMinutes(6).evaluate(up("db1"));
+    assertThat(harness.notifications()).containsExactly("RESOLVED critical SnapshotFull");
   }
 
   @Test
   void absentMetricsAlertAndResolveNothing() {
-    seen.evaluate(up("db1"), snapshot(0.95));
-    seen.notifications();
-    seen.afterMinutes(1).evaluate();
-    seen.afterMinutes(10).evaluate();
-    assertThat(seen.notifications()).containsExactly("FIRING critical MetricAbsent");
-    assertThat(seen.last.firing()).hasSize(2);
-    seen.afterMinutes(1).evaluate(up("db1"), snapshot(0.95));
-    seen.afterMinutes(1).evaluate(up("db1"), snapshot(0.95));
-    assertThat(seen.notifications()).containsExactly("RESOLVED critical MetricAbsent");
+    harness.evaluate(up("db1"), snapshot(0.95));
+    harness.notifications();
+    harness.afterMinutes(1).evaluate();
+    harness.afterMinutes(10).evaluate();
+    assertThat(harness.notifications()).containsExactly("FIRING critical MetricAbsent");
+    assertThat(harness.last.firing()).hasSize(2);
+    harness.afterMinutes(1).evaluate(up("db1"), snapshot(0.95));
+    harness.afterMinutes(1).evaluate(up("db1"), snapshot(0.95));
+    assertThat(harness.notifications()).containsExactly("RESOLVED critical MetricAbsent");
   }
 
   @Test
   void notifiesWhenSilenceEnds() {
     silence("lv=\"db-snap\"", Duration.ofHours(1));
-    seen.evaluate(up("db1"), snapshot(0.95), snapshot("db1", "other", 0.95));
-    assertThat(seen.notifications()).hasSize(1);
-    assertThat(seen.last.firing()).hasSize(1);
-    seen.afterMinutes(59).evaluate(up("db1"), snapshot(0.95), snapshot("db1", "other", 0.95));
-    assertThat(seen.notifications()).isEmpty();
-    seen.afterMinutes(1).evaluate(up("db1"), snapshot(0.95), snapshot("db1", "other", 0.95));
-    assertThat(seen.notifications()).containsExactly("FIRING critical SnapshotFull");
+    harness.evaluate(up("db1"), snapshot(0.95), snapshot("db1", "other", 0.95));
+    assertThat(harness.notifications()).hasSize(1);
+    assertThat(harness.last.firing()).hasSize(1);
+    harness.afterMinutes(59).evaluate(up("db1"), snapshot(0.95), snapshot("db1", "other", 0.95));
+    assertThat(harness.notifications()).isEmpty();
+    harness.afterMinutes(1).evaluate(up("db1"), snapshot(0.95), snapshot("db1", "other", 0.95));
+    assertThat(harness.notifications()).containsExactly("FIRING critical SnapshotFull");
   }
 
   @Test
   void alertWithinSilenceNeverNotifies() {
     silence("severity=critical", Duration.ofHours(1));
-    seen.evaluate(up("db1"), snapshot(0.95));
-    seen.afterMinutes(1).evaluate(up("db1"), snapshot(0.1));
-    seen.afterMinutes(70).evaluate(up("db1"), snapshot(0.1));
-    seen.afterMinutes(70).evaluate(up("db1"), snapshot(0.1));
-    assertThat(seen.notifications()).isEmpty();
+    harness.evaluate(up("db1"), snapshot(0.95));
+    harness.afterMinutes(1).evaluate(up("db1"), snapshot(0.1));
+    harness.afterMinutes(70).evaluate(up("db1"), snapshot(0.1));
+    harness.afterMinutes(70).evaluate(up("db1"), snapshot(0.1));
+    assertThat(harness.notifications()).isEmpty();
   }
 
   private void silence(String matcher, Duration time) {
-    seen.settings =
-        seen.settings.withSilences(
+    harness.settings =
+        harness.settings.withSilences(
             List.of(
                 new Silence(
                     "s1",
                     List.of(LabelMatcher.parse(matcher)),
-                    seen.now,
-                    seen.now.plus(time),
+                    harness.now,
+                    harness.now.plus(time),
                     "ann",
                     "new disks")));
   }
 
   @Test
   void aRuleThatIsTakenAwayEndsItsAlerts() {
-    seen.evaluate(up("db1"), snapshot(0.95));
-    seen.notifications();
-    seen.settings = seen.settings.withRules(List.of());
-    seen.afterMinutes(1).evaluate(down("db1"));
-    assertThat(seen.notifications()).containsExactly("RESOLVED critical SnapshotFull");
-    seen.after(Duration.ofDays(2)).evaluate(up("db1"));
-    assertThat(seen.state.alerts()).isEmpty();
+    harness.evaluate(up("db1"), snapshot(0.95));
+    harness.notifications();
+    harness.settings = harness.settings.withRules(List.of());
+    harness.afterMinutes(1).evaluate(down("db1"));
+    assertThat(harness.notifications()).containsExactly("RESOLVED critical SnapshotFull");
+    harness.after(Duration.ofDays(2)).evaluate(up("db1"));
+    assertThat(harness.state.alerts()).isEmpty();
   }
 
   @Test
   void aRuleWithFewerStepsKeepsItsAlerts() {
-    seen.evaluate(up("db1"), snapshot(0.95));
-    seen.notifications();
-    seen.settings =
-        seen.settings.withRules(
-            seen.settings.rules().stream()
+    harness.evaluate(up("db1"), snapshot(0.95));
+    harness.notifications();
+    harness.settings =
+        harness.settings.withRules(
+            harness.settings.rules().stream()
                 .map(rule ->
                     rule.name().equals("SnapshotFull")
                         ? rule.withSteps(List.of(new Step(Severity.WARNING, 0.5)))
                         : rule)
                 .toList());
-    seen.afterMinutes(1).evaluate(up("db1"), snapshot(0.95));
-    assertThat(seen.notifications()).isEmpty();
-    assertThat(seen.last.firing())
+    harness.afterMinutes(1).evaluate(up("db1"), snapshot(0.95));
+    assertThat(harness.notifications()).isEmpty();
+    assertThat(harness.last.firing())
         .singleElement()
         .satisfies(notice -> assertThat(notice.severity()).isEqualTo(Severity.WARNING));
   }
 
   @Test
   void aClockThatIsSetBackStopsNothing() {
-    seen.evaluate(up("db1"), latency(0.3));
-    seen.now = seen.now.minus(Duration.ofDays(400));
-    seen.evaluate(up("db1"), latency(0.3));
-    seen.afterMinutes(5).evaluate(up("db1"), latency(0.3));
-    assertThat(seen.notifications()).containsExactly("FIRING warning LatencyHigh");
-    seen.now = seen.now.minus(Duration.ofDays(400));
-    seen.evaluate(up("db1"), latency(0.3));
-    assertThat(seen.notifications()).containsExactly("STILL_FIRING warning LatencyHigh");
-    seen.evaluate(up("db1"), latency(0.01));
-    seen.afterMinutes(5).evaluate(up("db1"), latency(0.01));
-    assertThat(seen.notifications()).containsExactly("RESOLVED warning LatencyHigh");
+    harness.evaluate(up("db1"), latency(0.3));
+    harness.now = harness.now.minus(Duration.ofDays(400));
+    harness.evaluate(up("db1"), latency(0.3));
+    harness.afterMinutes(5).evaluate(up("db1"), latency(0.3));
+    assertThat(harness.notifications()).containsExactly("FIRING warning LatencyHigh");
+    harness.now = harness.now.minus(Duration.ofDays(400));
+    harness.evaluate(up("db1"), latency(0.3));
+    assertThat(harness.notifications()).containsExactly("STILL_FIRING warning LatencyHigh");
+    harness.evaluate(up("db1"), latency(0.01));
+    harness.afterMinutes(5).evaluate(up("db1"), latency(0.01));
+    assertThat(harness.notifications()).containsExactly("RESOLVED warning LatencyHigh");
   }
 
   @Test
   void nanRaisesNoAlert() {
-    seen.evaluate(up("db1"), snapshot(Double.NaN));
-    assertThat(seen.state.alerts()).isEmpty();
+    harness.evaluate(up("db1"), snapshot(Double.NaN));
+    assertThat(harness.state.alerts()).isEmpty();
   }
 
   /// For any values, with or without a database round trip, an alert resolves only after firing and
   /// no notification is duplicated.
   @SeededTest(seeds = 10, nightly = 30)
   void notificationSequenceIsConsistent(Random random) {
-    var told = new HashMap<String, Integer>();
-    var lastTold = new HashMap<String, Instant>();
+    var notified = new HashMap<String, Integer>();
+    var lastNotified = new HashMap<String, Instant>();
     var ids = new HashSet<String>();
     var values = new double[] {0.5, 0.5, 0.5};
     for (var look = 0; look < 300; look++) {
@@ -284,30 +284,30 @@ class AlertEvaluatorTest {
           observations.add(snapshot("db1", "lv" + i, values[i]));
         }
       }
-      seen.state = rememberedBy(seen.state, random);
-      seen.after(Duration.ofSeconds(random.nextInt(600)))
+      harness.state = rememberedBy(harness.state, random);
+      harness.after(Duration.ofSeconds(random.nextInt(600)))
           .evaluate(observations.toArray(MetricSample[]::new));
-      for (var message : seen.last.message().stream().toList()) {
+      for (var message : harness.last.message().stream().toList()) {
         assertThat(ids.add(message.id())).isTrue();
         for (var notice : message.notices()) {
           var key = notice.alert().fingerprint();
-          var level = told.getOrDefault(key, -1);
+          var level = notified.getOrDefault(key, -1);
           switch (notice.kind()) {
             case FIRING -> assertThat(level).isEqualTo(-1);
             case WORSE -> assertThat(notice.alert().level()).isGreaterThan(level);
             case STILL_FIRING ->
-                assertThat(Duration.between(lastTold.get(key), seen.now))
+                assertThat(Duration.between(lastNotified.get(key), harness.now))
                     .isGreaterThanOrEqualTo(Duration.ofHours(4));
             case RESOLVED -> assertThat(level).isGreaterThanOrEqualTo(0);
           }
-          told.put(key, notice.isResolved() ? -1 : notice.alert().level());
-          lastTold.put(key, seen.now);
+          notified.put(key, notice.isResolved() ? -1 : notice.alert().level());
+          lastNotified.put(key, harness.now);
         }
       }
-      for (var alert : seen.state.alerts()) {
+      for (var alert : harness.state.alerts()) {
         var announced = alert.announced();
         assertThat(announced == null ? -1 : announced.level())
-            .isEqualTo(told.getOrDefault(alert.fingerprint(), -1));
+            .isEqualTo(notified.getOrDefault(alert.fingerprint(), -1));
       }
     }
   }

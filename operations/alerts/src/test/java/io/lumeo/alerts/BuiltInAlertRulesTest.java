@@ -100,8 +100,8 @@ class BuiltInAlertRulesTest {
     var labels = Stream.of(Metric.values()).collect(Collectors.toMap(Metric::id, Metric::labels));
     for (var rule : BuiltInAlertRules.defaults()) {
       var metric = METRIC.matcher(rule.measure().expression()).results().findFirst().orElseThrow();
-      var seen = new TreeMap<String, String>(Map.of("value", "v"));
-      labels.get(metric.group()).forEach(label -> seen.put(label, "x"));
+      var harness = new TreeMap<String, String>(Map.of("value", "v"));
+      labels.get(metric.group()).forEach(label -> harness.put(label, "x"));
       for (var text :
           List.of(
               rule.plainTitle(),
@@ -109,7 +109,7 @@ class BuiltInAlertRulesTest {
         AlertTemplates.fill(
             text,
             name -> {
-              assertThat(seen).as(rule.name()).containsKey(name);
+              assertThat(harness).as(rule.name()).containsKey(name);
               return "";
             });
       }
@@ -211,13 +211,13 @@ class BuiltInAlertRulesTest {
 
   @Test
   void theWorstOfSeveralValuesOfOneThingCounts() {
-    var seen = new EvaluatorHarness();
-    seen.evaluate(
+    var harness = new EvaluatorHarness();
+    harness.evaluate(
         EvaluatorHarness.up("db1"),
         EvaluatorHarness.snapshot(0.5),
         EvaluatorHarness.snapshot(0.95),
         EvaluatorHarness.snapshot(0.1));
-    assertThat(seen.notifications()).containsExactly("FIRING critical SnapshotFull");
+    assertThat(harness.notifications()).containsExactly("FIRING critical SnapshotFull");
   }
 
   @Test
@@ -225,12 +225,12 @@ class BuiltInAlertRulesTest {
     var rule = rule("LatencyHigh").withHold(Duration.ZERO);
     var own =
         Map.of(EvaluatorHarness.latency(0).labels(), List.of(new Step(Severity.CRITICAL, 0.5)));
-    var seen = new EvaluatorHarness();
-    seen.settings = seen.settings.withRules(List.of(rule.withOverrides(own)));
-    seen.evaluate(EvaluatorHarness.up("db1"), EvaluatorHarness.latency(0.4));
-    assertThat(seen.notifications()).isEmpty();
-    seen.evaluate(EvaluatorHarness.up("db1"), EvaluatorHarness.latency(0.5));
-    assertThat(seen.notifications()).containsExactly("FIRING critical LatencyHigh");
+    var harness = new EvaluatorHarness();
+    harness.settings = harness.settings.withRules(List.of(rule.withOverrides(own)));
+    harness.evaluate(EvaluatorHarness.up("db1"), EvaluatorHarness.latency(0.4));
+    assertThat(harness.notifications()).isEmpty();
+    harness.evaluate(EvaluatorHarness.up("db1"), EvaluatorHarness.latency(0.5));
+    assertThat(harness.notifications()).containsExactly("FIRING critical LatencyHigh");
     assertThatThrownBy(
             () -> rule.withOverrides(Map.of(EvaluatorHarness.latency(0).labels(), List.of())))
         .hasMessageContaining("at least one step");

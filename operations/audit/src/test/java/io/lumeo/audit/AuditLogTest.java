@@ -218,19 +218,19 @@ class AuditLogTest {
 
   @Test
   void secretsAreTakenOutOfEveryText() throws IOException {
-    var told = "x hunter2 y";
+    var withSecret = "x hunter2 y";
     try (var journal = journal()) {
       journal
           .log()
           .append(
-              AuditEntry.of(told, told, told, AuditResult.DONE, told)
-                  .withTargets(List.of(told), told)
+              AuditEntry.of(withSecret, withSecret, withSecret, AuditResult.DONE, withSecret)
+                  .withTargets(List.of(withSecret), withSecret)
                   .withCommands(
-                      List.of(new ExecutedCommand(List.of("curl", told), 0, Duration.ZERO)),
+                      List.of(new ExecutedCommand(List.of("curl", withSecret), 0, Duration.ZERO)),
                       Duration.ZERO,
-                      Optional.of(told))
+                      Optional.of(withSecret))
                   .withChanges(
-                      new TreeMap<>(Map.of(told, told)), new TreeMap<>(Map.of(told, told))));
+                      new TreeMap<>(Map.of(withSecret, withSecret)), new TreeMap<>(Map.of(withSecret, withSecret))));
       assertThat(journal.lines().getFirst()).contains("x *** y").doesNotContain("hunter2");
       assertThat(journal.log().find(AuditQuery.latest(1)).toString()).doesNotContain("hunter2");
     }

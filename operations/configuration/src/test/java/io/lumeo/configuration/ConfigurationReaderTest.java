@@ -432,7 +432,7 @@ class ConfigurationReaderTest {
                 false));
     assertThat(SampleConfig.valid("server: {}").server())
         .isEqualTo(SampleConfig.valid("").server());
-    var told =
+    var configured =
         SampleConfig.valid(
                 """
                 server:
@@ -443,7 +443,7 @@ class ConfigurationReaderTest {
                   pool: {directory: /srv/p, nbd: 'localhost:10809', socket: /run/nbd}
                 """)
             .server();
-    assertThat(told)
+    assertThat(configured)
         .isEqualTo(
             new ServerSettings(
                 new ListenAddress("2001:db8::1", 443),
@@ -457,12 +457,12 @@ class ConfigurationReaderTest {
                         new ServerSettings.TcpNbd(new ListenAddress("localhost", 10809)),
                         Optional.of(Path.of("/run/nbd")))),
                 false));
-    assertThat(told.listen()).hasToString("[2001:db8::1]:443");
+    assertThat(configured.listen()).hasToString("[2001:db8::1]:443");
   }
 
   @Test
   void parsesOidcProvider() {
-    var told =
+    var configured =
         SampleConfig.valid(
                 """
                 server:
@@ -477,7 +477,7 @@ class ConfigurationReaderTest {
             .server()
             .oidc();
 
-    assertThat(told)
+    assertThat(configured)
         .contains(
             new OidcSettings(
                 "Example",

@@ -290,15 +290,15 @@ class AutoExtendPolicyTest {
 
   @Test
   void appliesRuleToDelegatedPool() {
-    var told = new Pool.AutoExtendRule(80, 20, true, null);
-    assertThat(delegation(delegated()).settingsToApply()).isEqualTo(told);
-    assertThat(delegation(delegated().extendsItself(told)).settingsToApply()).isNull();
+    var expected = new Pool.AutoExtendRule(80, 20, true, null);
+    assertThat(delegation(delegated()).settingsToApply()).isEqualTo(expected);
+    assertThat(delegation(delegated().extendsItself(expected)).settingsToApply()).isNull();
     for (var other :
         List.of(
             new Pool.AutoExtendRule(70, 20, true, null),
             new Pool.AutoExtendRule(80, 30, true, null),
             new Pool.AutoExtendRule(80, 20, false, null))) {
-      assertThat(delegation(delegated().extendsItself(other)).settingsToApply()).isEqualTo(told);
+      assertThat(delegation(delegated().extendsItself(other)).settingsToApply()).isEqualTo(expected);
     }
     // A pool keeps its own maximum.
     var own = new Pool.AutoExtendRule(84, 16, true, 200 * GIB);

@@ -132,7 +132,7 @@ public final class BootedDebian implements AutoCloseable {
   }
 
   /// Runs a command in the guest and returns its output. The command must succeed.
-  public String run(Object... words) {
+  public String run(Object... arguments) {
     var first =
         systemd()
             .orElseThrow(() -> new AssertionError("systemd has ended: " + namespaces.output()));
@@ -141,7 +141,7 @@ public final class BootedDebian implements AutoCloseable {
     var clean = List.of("env", "-i", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root");
     return ExternalTool.of(Stream.of(enter, clean).flatMap(List::stream).toList())
         .within(LONG)
-        .run(words)
+        .run(arguments)
         .expectSuccess()
         .stdout();
   }

@@ -86,7 +86,7 @@ public record EncryptedVolumeScenario(
         .isEmpty();
   }
 
-  private ExternalTool.Result lumeo(Object... words) {
-    return lumeo.apply(words);
+  private ExternalTool.Result lumeo(Object... arguments) {
+    return lumeo.apply(arguments);
   }
 }

@@ -132,21 +132,21 @@ public final class HostShell {
   /// @param output receives the output
   /// @return the exit code
   public int lumeo(String line, StringBuilder output) {
-    var words = LumeoCommand.expandArguments(line.split(" +", -1));
+    var arguments = LumeoCommand.expandArguments(line.split(" +", -1));
     var out = new StringWriter();
     var writer = new PrintWriter(out);
     var console =
         new CliConsole(
             new BufferedReader(Reader.nullReader()), writer, writer, () -> false, "lumeo");
-    var around = surroundings();
+    var around = processEnvironment();
     var entries = CliCommandRegistry.entries(around, console, StopSignal.NEVER, monitoring);
-    int exitCode = LumeoCommand.commandLine(console, entries, words).execute(words);
+    int exitCode = LumeoCommand.commandLine(console, entries, arguments).execute(arguments);
     writer.flush();
     output.append(out);
     return exitCode;
   }
 
-  public ProcessEnvironment surroundings() {
+  public ProcessEnvironment processEnvironment() {
     return new ProcessEnvironment(
         _ -> Optional.empty(),
         directory.resolve("lumeo.yaml"),

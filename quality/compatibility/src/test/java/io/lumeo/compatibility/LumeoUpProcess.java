@@ -51,18 +51,18 @@ public final class LumeoUpProcess implements AutoCloseable {
   }
 
   /// Runs a command, such as `volume create v 1G`, on the directory.
-  public ExternalTool.Result run(Object... words) {
-    var all = new ArrayList<Object>(List.of(words));
+  public ExternalTool.Result run(Object... arguments) {
+    var all = new ArrayList<Object>(List.of(arguments));
     all.addAll(List.of("--dir", directory));
     return InProcessCli.run(all.toArray());
   }
 
   /// Mounts a volume or snapshot until this object is closed.
   public void mount(String name, Path mountPoint, Object... options) {
-    var words = new ArrayList<Object>(List.of("volume", "mount", name, mountPoint));
-    words.addAll(List.of(options));
+    var arguments = new ArrayList<Object>(List.of("volume", "mount", name, mountPoint));
+    arguments.addAll(List.of(options));
     mounted.add(name);
-    run(words.toArray()).expectSuccess();
+    run(arguments.toArray()).expectSuccess();
   }
 
   public void umount(String name, Object... options) {

@@ -21,7 +21,7 @@ public final class RecordingWebhook implements AutoCloseable {
   public static final Duration TIMEOUT = TestTimeouts.LONG_JOB;
 
   private final HttpServer server;
-  private final List<Notification> told = new ArrayList<>();
+  private final List<Notification> received = new ArrayList<>();
 
   /// A received notification.
   ///
@@ -65,24 +65,24 @@ public final class RecordingWebhook implements AutoCloseable {
   private synchronized void hear(JsonNode message) {
     for (var alert : message.required("alerts")) {
       if (alert.required("status").stringValue().equals("firing")) {
-        told.add(Notification.of(alert));
+        received.add(Notification.of(alert));
       }
     }
     notifyAll();
   }
 
   /// Waits for an alert of a matching rule whose title or labels contain the given text.
-  public synchronized Notification await(String rule, String words) throws InterruptedException {
+  public synchronized Notification await(String rule, String expectedText) throws InterruptedException {
     var end = System.nanoTime() + TIMEOUT.toNanos();
     while (true) {
-      for (var alert : told) {
-        if (alert.rule().matches(rule) && alert.toString().contains(words)) {
+      for (var alert : received) {
+        if (alert.rule().matches(rule) && alert.toString().contains(expectedText)) {
           return alert;
         }
       }
       var left = (end - System.nanoTime()) / 1_000_000;
       if (left <= 0) {
-        throw new AssertionError("no %s about %s was told, but:%n%s".formatted(rule, words, this));
+        throw new AssertionError("no %s about %s was received, but:%n%s".formatted(rule, expectedText, this));
       }
       wait(left);
     }
@@ -90,7 +90,7 @@ public final class RecordingWebhook implements AutoCloseable {
 
   @Override
   public synchronized String toString() {
-    return told.stream().map(Notification::toString).collect(Collectors.joining("\n"));
+    return received.stream().map(Notification::toString).collect(Collectors.joining("\n"));
   }
 
   @Override

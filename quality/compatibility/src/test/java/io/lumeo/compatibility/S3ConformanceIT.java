@@ -192,10 +192,10 @@ class S3ConformanceIT {
 
   private static Ended endOf(Element test) {
     for (var kind : List.of("failure", "error", "skipped")) {
-      if (test.getElementsByTagName(kind).item(0) instanceof Element told) {
+      if (test.getElementsByTagName(kind).item(0) instanceof Element element) {
         return new Ended(
             kind.equals("skipped") ? kind : "failed",
-            told.getAttribute("message").lines().findFirst().orElse(""));
+            element.getAttribute("message").lines().findFirst().orElse(""));
       }
     }
     return new Ended("passed", "");

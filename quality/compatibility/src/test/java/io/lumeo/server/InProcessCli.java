@@ -36,7 +36,7 @@ public final class InProcessCli {
             real.connections(),
             real.time(),
             real.random());
-    var words =
+    var argv =
         LumeoCommand.expandArguments(
             Stream.of(arguments).map(Object::toString).toArray(String[]::new));
     var out = new StringWriter();
@@ -49,9 +49,9 @@ public final class InProcessCli {
             () -> false,
             "lumeo");
     var entries = Main.entries(environment, console, StopSignal.NEVER);
-    int exit = LumeoCommand.commandLine(console, entries, words).execute(words);
+    int exit = LumeoCommand.commandLine(console, entries, argv).execute(argv);
     console.out().flush();
     console.err().flush();
-    return new ExternalTool.Result(List.of(words), exit, out.toString(), err.toString());
+    return new ExternalTool.Result(List.of(argv), exit, out.toString(), err.toString());
   }
 }

@@ -14,13 +14,13 @@ public final class ServedHost implements AutoCloseable {
   private final LumeoServer server;
 
   /// Serves and manages the configured systems.
-  public ServedHost(Path configuration, ProcessEnvironment surroundings) throws IOException {
+  public ServedHost(Path configuration, ProcessEnvironment environment) throws IOException {
     var read = new ConfigurationFile(configuration).read();
     server =
         LumeoServer.start(
             read.state(),
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-            pool -> Optional.of(ServerAgentRuntime.open(configuration, read, surroundings, pool)));
+            pool -> Optional.of(ServerAgentRuntime.open(configuration, read, environment, pool)));
     server.startManagement();
   }
 

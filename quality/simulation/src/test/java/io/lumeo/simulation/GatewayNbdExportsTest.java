@@ -294,9 +294,9 @@ class GatewayNbdExportsTest {
 
         volume.discard(EXTENT - BLOCK - 1, 2 * BLOCK + 2);
 
-        var told = new ArrayList<String>();
-        volume.extents(0, 3 * EXTENT, into(told));
-        assertThat(told)
+        var reported = new ArrayList<String>();
+        volume.extents(0, 3 * EXTENT, into(reported));
+        assertThat(reported)
             .containsExactly(
                 "0+6 HOLE",
                 "6+1 SHARED",
@@ -323,10 +323,10 @@ class GatewayNbdExportsTest {
     beside(() -> {
       try (var monday = cluster.gateway("gateway-2").attach("monday");
           var tuesday = cluster.gateway("gateway-2").attach("tuesday")) {
-        var told = new ArrayList<String>();
-        tuesday.changesSince(monday, 0, 3 * EXTENT, into(told));
+        var reported = new ArrayList<String>();
+        tuesday.changesSince(monday, 0, 3 * EXTENT, into(reported));
 
-        assertThat(told).containsExactly("1+1 DATA", "3+2 HOLE", "16+1 DATA");
+        assertThat(reported).containsExactly("1+1 DATA", "3+2 HOLE", "16+1 DATA");
         assertThatThrownBy(() -> write(monday, 0, 1, 3))
             .isInstanceOf(StorageException.ReadOnly.class);
       }
@@ -347,9 +347,9 @@ class GatewayNbdExportsTest {
     task.get(0, TimeUnit.SECONDS);
   }
 
-  private static ExtentVisitor into(List<String> told) {
+  private static ExtentVisitor into(List<String> reported) {
     return (offset, length, state) ->
-        told.add("%d+%d %s".formatted(offset / BLOCK, length / BLOCK, state));
+        reported.add("%d+%d %s".formatted(offset / BLOCK, length / BLOCK, state));
   }
 
   private static Ack write(BlockDevice device, long offset, int lengthBytes, int value)

@@ -294,21 +294,21 @@ public final class FakeOidcProvider implements AutoCloseable {
   }
 
   private synchronized Map<String, Object> personNow() {
-    var told = new LinkedHashMap<String, Object>();
-    told.put("sub", "7");
-    person.forEach((claim, value) -> put(told, claim, value));
-    return told;
+    var payload = new LinkedHashMap<String, Object>();
+    payload.put("sub", "7");
+    person.forEach((claim, value) -> put(payload, claim, value));
+    return payload;
   }
 
   private synchronized String token(String nonce) throws GeneralSecurityException {
     var now = Instant.now().getEpochSecond();
-    var told = new LinkedHashMap<String, Object>();
-    told.put("iss", issuer().toString());
-    told.put("aud", CLIENT);
-    told.put("iat", now);
-    told.put("exp", now + 300);
-    told.put("nonce", nonce);
-    claims.forEach((claim, value) -> put(told, claim, value));
+    var payload = new LinkedHashMap<String, Object>();
+    payload.put("iss", issuer().toString());
+    payload.put("aud", CLIENT);
+    payload.put("iat", now);
+    payload.put("exp", now + 300);
+    payload.put("nonce", nonce);
+    claims.forEach((claim, value) -> put(payload, claim, value));
     var algorithm =
         switch (signing) {
           case RS256, RS256_BY_ANOTHER -> "RS256";
@@ -318,15 +318,15 @@ public final class FakeOidcProvider implements AutoCloseable {
     var text =
         encoded(json(Map.of("alg", algorithm, "kid", keyId)).getBytes(StandardCharsets.UTF_8))
             + "."
-            + encoded(json(told).getBytes(StandardCharsets.UTF_8));
+            + encoded(json(payload).getBytes(StandardCharsets.UTF_8));
     return text + "." + encoded(signature(text.getBytes(StandardCharsets.US_ASCII)));
   }
 
-  private static void put(Map<String, Object> told, String claim, @Nullable Object value) {
+  private static void put(Map<String, Object> payload, String claim, @Nullable Object value) {
     if (value == null) {
-      told.remove(claim);
+      payload.remove(claim);
     } else {
-      told.put(claim, value);
+      payload.put(claim, value);
     }
   }
 

@@ -10,9 +10,9 @@ public final class RepositoryPaths {
   /// Returns the repository root given by the build, or else the nearest ancestor directory that
   /// contains the test rig.
   public static Path root() {
-    String told = System.getProperty("lumeo.root", "");
-    if (!told.isBlank() && Files.isDirectory(Path.of(told, "quality", "rig"))) {
-      return Path.of(told);
+    String configured = System.getProperty("lumeo.root", "");
+    if (!configured.isBlank() && Files.isDirectory(Path.of(configured, "quality", "rig"))) {
+      return Path.of(configured);
     }
     for (var directory = Path.of("").toAbsolutePath();
         directory != null;

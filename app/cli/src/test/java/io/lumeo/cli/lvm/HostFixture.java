@@ -68,7 +68,7 @@ public final class HostFixture {
   /// The exit code and output of a command.
   public record Outcome(int exitCode, String out, String err) {}
 
-  public ProcessEnvironment surroundings() {
+  public ProcessEnvironment processEnvironment() {
     return new ProcessEnvironment(
         name -> Optional.ofNullable(environment.get(name)),
         directory.resolve("lumeo.yaml"),
@@ -163,13 +163,13 @@ public final class HostFixture {
   }
 
   /// Runs a command non-interactively.
-  public Outcome run(String... words) {
-    return answering(null, words);
+  public Outcome run(String... arguments) {
+    return answering(null, arguments);
   }
 
   /// Runs a command interactively and enters `answer` at the prompt.
   public Outcome answering(@Nullable String answer, String... typed) {
-    var words = LumeoCommand.expandArguments(typed);
+    var arguments = LumeoCommand.expandArguments(typed);
     var out = new StringWriter();
     var err = new StringWriter();
     var console =
@@ -179,16 +179,16 @@ public final class HostFixture {
             new PrintWriter(err),
             () -> answer != null,
             "lumeo");
-    var surroundings = surroundings();
+    var processEnvironment = processEnvironment();
     var entries =
         CliCommandRegistry.entries(
-            surroundings,
+            processEnvironment,
             console,
             stop(),
             state -> {
               throw new AssertionError("no agent is started here");
             });
-    int exitCode = LumeoCommand.commandLine(console, entries, words).execute(words);
+    int exitCode = LumeoCommand.commandLine(console, entries, arguments).execute(arguments);
     console.out().flush();
     return new Outcome(exitCode, out.toString(), err.toString());
   }
@@ -229,13 +229,13 @@ public final class HostFixture {
     var plan = fields(line + " --dry-run");
     var commands = new ArrayList<String>();
     for (var step : (List<?>) Objects.requireNonNull(plan.get("steps"))) {
-      var words =
+      var arguments =
           ((List<?>) Objects.requireNonNull(((Map<?, ?>) step).get("arguments")))
               .stream().map(String::valueOf).toList();
-      if (words.getFirst().equals("lvm") && !words.get(1).equals("vgcfgbackup")) {
-        commands.add(words.get(1) + " " + String.join(" ", words.subList(4, words.size())));
-      } else if (!words.getFirst().equals("mkdir") && !words.getFirst().equals("lvm")) {
-        commands.add(String.join(" ", words));
+      if (arguments.getFirst().equals("lvm") && !arguments.get(1).equals("vgcfgbackup")) {
+        commands.add(arguments.get(1) + " " + String.join(" ", arguments.subList(4, arguments.size())));
+      } else if (!arguments.getFirst().equals("mkdir") && !arguments.getFirst().equals("lvm")) {
+        commands.add(String.join(" ", arguments));
       }
     }
     var id = String.valueOf(plan.get("id"));

@@ -140,7 +140,7 @@ class ConfigurationCommandsTest {
       assertThat(lumeo.ok("config apply --reason longer")).isEqualTo("version 2 is active\n");
       assertThat(lumeo.ok("config history"))
           .as("whose change it was, and not who read it")
-          .containsPattern(" 2 +\\S+ +%s +longer\n".formatted(lumeo.surroundings().author()));
+          .containsPattern(" 2 +\\S+ +%s +longer\n".formatted(lumeo.processEnvironment().author()));
       assertThat(ran).containsExactly("kill -URG " + ProcessHandle.current().pid());
 
       assertThat(lumeo.ok("config rollback 1 --yes")).isEqualTo("version 3 is active\n");

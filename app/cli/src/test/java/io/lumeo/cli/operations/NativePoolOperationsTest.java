@@ -207,9 +207,9 @@ class NativePoolOperationsTest {
 
   @Test
   void verifyNamesAChangeThatHasNoOutcome() throws IOException {
-    var configuration = ConfigurationFile.of(null, lumeo.surroundings()).read();
+    var configuration = ConfigurationFile.of(null, lumeo.processEnvironment()).read();
     try (var workplace =
-        LocalStateSession.open(lumeo.surroundings(), Optional.of(configuration), false)) {
+        LocalStateSession.open(lumeo.processEnvironment(), Optional.of(configuration), false)) {
       var pending =
           workplace.begin(
               AuditEntry.of("uid:0", "local", "volume.delete", AuditResult.DONE, "")
@@ -343,7 +343,7 @@ class NativePoolOperationsTest {
 
   private ManagedHost open(HostSettings settings, Path state) {
     try {
-      return new HostResolver(lumeo.surroundings()).setup(settings, state, false);
+      return new HostResolver(lumeo.processEnvironment()).setup(settings, state, false);
     } catch (StorageSystemException e) {
       throw new AssertionError(e);
     }

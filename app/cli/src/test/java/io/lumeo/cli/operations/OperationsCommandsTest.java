@@ -116,7 +116,7 @@ class OperationsCommandsTest {
 
   private StateDatabaseLocation state() throws IOException {
     return lumeo
-        .surroundings()
+        .processEnvironment()
         .stateLocation(new ConfigurationFile(directory.resolve("lumeo.yaml")).read());
   }
 
@@ -275,7 +275,7 @@ class OperationsCommandsTest {
   /// Manual snapshots are tagged like policy snapshots once an agent has initialized the state.
   @Test
   void manuallyCreatedObjectsRecordInstallation() throws Exception {
-    var around = lumeo.surroundings();
+    var around = lumeo.processEnvironment();
     var parts =
         new Agent.Dependencies(
             around.time(),

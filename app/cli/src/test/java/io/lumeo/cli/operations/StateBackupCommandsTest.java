@@ -57,7 +57,7 @@ class StateBackupCommandsTest {
 
   private StateDatabaseLocation state() throws IOException {
     return lumeo
-        .surroundings()
+        .processEnvironment()
         .stateLocation(new ConfigurationFile(directory.resolve("lumeo.yaml")).read());
   }
 

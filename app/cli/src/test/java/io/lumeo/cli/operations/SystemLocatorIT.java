@@ -34,7 +34,7 @@ class SystemLocatorIT {
 
   private StorageSystemLocator locator(String... words) {
     return new StorageSystemLocator(
-        lumeo.surroundings(),
+        lumeo.processEnvironment(),
         CommandLine.populateCommand(new StorageSystemOptions(), words).selector());
   }
 

@@ -32,7 +32,7 @@ class SystemLocatorTest {
 
   private StorageSystemLocator locator(String... words) {
     return new StorageSystemLocator(
-        lumeo.surroundings(),
+        lumeo.processEnvironment(),
         CommandLine.populateCommand(new StorageSystemOptions(), words).selector());
   }
 

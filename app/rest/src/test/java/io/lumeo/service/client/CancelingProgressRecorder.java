@@ -6,7 +6,7 @@ import java.util.List;
 
 /// Records progress and cancels at a given point.
 public final class CancelingProgressRecorder implements ProgressMonitor {
-  public final List<String> told = new ArrayList<>();
+  public final List<String> updates = new ArrayList<>();
 
   private final long enough;
   private boolean isCancelled;
@@ -17,7 +17,7 @@ public final class CancelingProgressRecorder implements ProgressMonitor {
 
   @Override
   public void report(String what, long done, long total) {
-    told.add(done + " of " + total);
+    updates.add(done + " of " + total);
     isCancelled = done >= enough;
   }
 

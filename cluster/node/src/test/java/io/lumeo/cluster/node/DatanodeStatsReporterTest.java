@@ -23,7 +23,7 @@ class DatanodeStatsReporterTest {
 
   private final SimulatedClock clock = new SimulatedClock();
   private final SimulatedEventLoop loop = new SimulatedEventLoop(clock, new Random(1));
-  private final List<DatanodeStats> told = new ArrayList<>();
+  private final List<DatanodeStats> reported = new ArrayList<>();
   private long calls;
 
   @Test
@@ -46,8 +46,8 @@ class DatanodeStatsReporterTest {
       clock.advance(Duration.ofMillis(500));
     }
 
-    assertThat(told.getFirst()).isEqualTo(new DatanodeStats("d", true, "", 0, 0, 0, 0));
-    assertThat(told.getLast())
+    assertThat(reported.getFirst()).isEqualTo(new DatanodeStats("d", true, "", 0, 0, 0, 0));
+    assertThat(reported.getLast())
         .isEqualTo(new DatanodeStats("d", true, "slow", 30_000, 1000, 2000, 25_000));
   }
 
@@ -56,9 +56,9 @@ class DatanodeStatsReporterTest {
     @Override
     public <R extends Record> CompletableFuture<R> call(
         String address, ClusterRequest<R> request, Duration timeout) {
-      told.add(Objects.requireNonNull(((MasterRequest.Heartbeat) request).stats()));
+      reported.add(Objects.requireNonNull(((MasterRequest.Heartbeat) request).stats()));
       var reply = new CompletableFuture<R>();
-      loop.schedule(Duration.ofMillis(told.size() % 2 == 0 ? 25 : 400), () -> reply.complete(null));
+      loop.schedule(Duration.ofMillis(reported.size() % 2 == 0 ? 25 : 400), () -> reply.complete(null));
       return reply;
     }
   }

@@ -267,7 +267,7 @@ class ClusterHealthCheckTest {
   }
 
   private ClusterStatus status(Problem... reported) {
-    var told = new DatanodeStatus("d1", "", "h", "z", 1, 1, 0, List.of(), null);
+    var actual = new DatanodeStatus("d1", "", "h", "z", 1, 1, 0, List.of(), null);
     var waiting = List.of(new ClusterStatus.WaitReason(2, "no room"));
     return new ClusterStatus(
         "uuid",
@@ -275,7 +275,7 @@ class ClusterHealthCheckTest {
         ExtentGeometry.STANDARD,
         ClusterTimeouts.STANDARD,
         new ReplicatedLog.RaftStatus("m", "m", 1, 1, List.of(), List.of()),
-        List.of(new ClusterStatus.DatanodeInfo(told, isUp, mode, nodeSpace, 0, true, 0)),
+        List.of(new ClusterStatus.DatanodeInfo(actual, isUp, mode, nodeSpace, 0, true, 0)),
         List.of(),
         SPACE,
         new ClusterStatus.RepairStatus(

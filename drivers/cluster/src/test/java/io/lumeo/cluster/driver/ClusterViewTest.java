@@ -87,9 +87,9 @@ class ClusterViewTest {
     assertThat(ClusterTopology.of(datanodes(1)).placementWarning(CODE)).isPresent();
     assertThat(ClusterTopology.of(datanodes(1)).problem(CODE)).isEmpty();
 
-    var told = status(ClusterTopology.of(datanodes(2)).problem(CODE).stream().toList());
+    var actual = status(ClusterTopology.of(datanodes(2)).problem(CODE).stream().toList());
 
-    assertThat(ClusterHealthCheck.of(told).allProblems(Map.of()))
+    assertThat(ClusterHealthCheck.of(actual).allProblems(Map.of()))
         .extracting(Problem::code)
         .containsExactly(ProblemCode.ZONES_TOO_FEW);
   }
@@ -98,8 +98,8 @@ class ClusterViewTest {
     return IntStream.range(0, 9)
         .mapToObj(n ->
             new DatanodeStatus("d" + n, "", "h" + n, "z" + n % zones, 1, 1, 0, List.of(), null))
-        .map(told ->
-            new ClusterStatus.DatanodeInfo(told, true, NodeMode.IN_SERVICE, SPACE, 0, true, 0))
+        .map(actual ->
+            new ClusterStatus.DatanodeInfo(actual, true, NodeMode.IN_SERVICE, SPACE, 0, true, 0))
         .toList();
   }
 

@@ -194,9 +194,9 @@ class NbdOptionNegotiatorTest {
 
   @Test
   void anExportMayHaveContextsOfItsOwn() {
-    var told = TestExports.of("told", new MemoryDevice(5));
+    var withContexts = TestExports.of("told", new MemoryDevice(5));
     negotiator =
-        new NbdOptionNegotiator(told, NbdLimits.DEFAULT, NbdTlsState.UNAVAILABLE, () -> false);
+        new NbdOptionNegotiator(withContexts, NbdLimits.DEFAULT, NbdTlsState.UNAVAILABLE, () -> false);
     negotiator.acceptClientFlags(3);
     structured();
     ask(NbdProtocol.OPT_LIST_META_CONTEXT, RawNbdClient.contexts("told"));

@@ -45,21 +45,21 @@ class ChangeServiceTest {
   private static final ChangeAuthor ANNA = ChangeAuthor.manual("uid:0", "anna", "local");
 
   @TempDir Path directory;
-  private AgentFixture place;
+  private AgentFixture fixture;
   private InMemoryStorageSystem system;
   private String home;
 
   @BeforeEach
   void open() throws IOException {
-    place = new AgentFixture(directory);
-    system = new InMemoryStorageSystem("host", place.time).group("vg0", 100 * GIB);
+    fixture = new AgentFixture(directory);
+    system = new InMemoryStorageSystem("host", fixture.time).group("vg0", 100 * GIB);
     system.thinPool("vg0", "thin", 50 * GIB, GIB);
     home = system.thinVolume("thin", "home", 10 * GIB);
   }
 
   @AfterEach
   void close() throws IOException {
-    place.close();
+    fixture.close();
   }
 
   private AuditIntent intent() {
@@ -75,11 +75,11 @@ class ChangeServiceTest {
   }
 
   private JobActionResult attempt(StorageSystem on, Change change) throws IOException {
-    return place.changes().attempt(on, intent(), change, "as scheduled", ProgressMonitor.none());
+    return fixture.changes().attempt(on, intent(), change, "as scheduled", ProgressMonitor.none());
   }
 
   private List<String> lines() {
-    return place.records().stream().map(ChangeServiceTest::line).toList();
+    return fixture.records().stream().map(ChangeServiceTest::line).toList();
   }
 
   private static String line(AuditRecord one) {
@@ -91,18 +91,18 @@ class ChangeServiceTest {
     assertThat(attempt(snapshot("one")).isSuccess()).isTrue();
 
     assertThat(lines()).containsExactly("begin.snapshot.create done", "snapshot.create done");
-    var hashes = place.records().stream().map(one -> one.entry().decision()).distinct().toList();
+    var hashes = fixture.records().stream().map(one -> one.entry().decision()).distinct().toList();
     assertThat(hashes).hasSize(1).first().asString().hasSize(64);
-    assertThat(place.records())
+    assertThat(fixture.records())
         .allMatch(one -> one.entry().actor().equals("policy:daily"))
         .allMatch(one -> one.entry().targets().equals(List.of(home)))
         .allMatch(one -> one.entry().message().startsWith("host: as scheduled"));
-    assertThat(place.recorder().open("host")).isEmpty();
+    assertThat(fixture.recorder().open("host")).isEmpty();
   }
 
   @Test
   void ruleRejectionIsAuditedWithoutCallingSystem() throws IOException {
-    var refused = place.changes().refuse(intent(), "the pool is too full for it");
+    var refused = fixture.changes().refuse(intent(), "the pool is too full for it");
 
     assertThat(refused).isEqualTo(new JobActionResult.Refused("the pool is too full for it"));
     assertThat(lines()).containsExactly("snapshot.create refused");
@@ -130,7 +130,7 @@ class ChangeServiceTest {
 
   @Test
   void dryRunReturnsPlanAndChangesNothing() throws IOException {
-    var dry = place.changes().dryRun(true);
+    var dry = fixture.changes().dryRun(true);
 
     var would =
         dry.attempt(system, intent(), snapshot("one"), "as scheduled", ProgressMonitor.none());
@@ -150,8 +150,8 @@ class ChangeServiceTest {
 
   @Test
   void aPersonsChangeIsRecordedUnderItsOwnVerbWithTheVolumesItTouched() throws Exception {
-    var made = place.changes().change(system, ANNA, snapshot("one")).volumes().getFirst();
-    place.changes().change(new ChangeRequest(system, ANNA, _ -> new Change.Rename(made, "two")));
+    var made = fixture.changes().change(system, ANNA, snapshot("one")).volumes().getFirst();
+    fixture.changes().change(new ChangeRequest(system, ANNA, _ -> new Change.Rename(made, "two")));
 
     assertThat(lines())
         .containsExactly(
@@ -159,7 +159,7 @@ class ChangeServiceTest {
             "snapshot.create done",
             "begin.snapshot.rename done",
             "snapshot.rename done");
-    var entry = place.records("snapshot.create").getFirst().entry();
+    var entry = fixture.records("snapshot.create").getFirst().entry();
     assertThat(entry.targets()).containsExactly(home, made);
     assertThat(entry.system()).isEqualTo("host");
     assertThat(entry.reason()).startsWith("requested by anna: take the thin snapshot one");
@@ -173,13 +173,13 @@ class ChangeServiceTest {
     ChangeRequest.ChangeFactory oneMore =
         seen -> {
           if (!others.isEmpty()) {
-            place.changes().change(system, ANNA, others.removeFirst());
+            fixture.changes().change(system, ANNA, others.removeFirst());
           }
           long bytes = seen.volume(home).orElseThrow().sizeBytes() + GIB;
           return new Change.ExtendVolume(home, bytes, Change.FileSystemResize.LEAVE);
         };
 
-    place.changes().change(new ChangeRequest(system, ANNA, oneMore));
+    fixture.changes().change(new ChangeRequest(system, ANNA, oneMore));
 
     assertThat(system.inventory().volume(home).orElseThrow().sizeBytes()).isEqualTo(12 * GIB);
   }
@@ -209,13 +209,13 @@ class ChangeServiceTest {
 
   @Test
   void everyAppliedPlanIsAnnouncedAlsoWithoutARecord() throws Exception {
-    var changes = new ChangeService(place.time);
+    var changes = new ChangeService(fixture.time);
     var heard = new ArrayList<Change>();
     changes.subscribe((plan, _) -> heard.add(plan.change()));
 
     changes.change(system, ANNA, snapshot("one"));
     changes
-        .recordedIn(place.recorder())
+        .recordedIn(fixture.recorder())
         .attempt(system, intent(), snapshot("two"), "as scheduled", ProgressMonitor.none());
     changes.change(system, ANNA, new Change.GrowFileSystem(home));
     changes.dryRun(true).change(new ChangeRequest(system, ANNA, snapshot("three")));
@@ -230,7 +230,7 @@ class ChangeServiceTest {
         () -> {
           throw new AssertionError("the record was opened");
         };
-    var changes = new ChangeService(place.time).recordedIn(never);
+    var changes = new ChangeService(fixture.time).recordedIn(never);
 
     var would = changes.dryRun(true).change(new ChangeRequest(system, ANNA, snapshot("one")));
 
@@ -248,7 +248,7 @@ class ChangeServiceTest {
             new ChangeRequest(moving(1), ANNA, snapshot("one")).atSequence(sequence),
             new ChangeRequest(system, ANNA, snapshot("one")).atSequence(sequence),
             new ChangeRequest(moving(1), ANNA, snapshot("one")).confirmedBy(_ -> true))) {
-      assertThatThrownBy(() -> place.changes().change(request))
+      assertThatThrownBy(() -> fixture.changes().change(request))
           .isInstanceOf(StorageSystemException.StalePlan.class);
     }
     assertThat(system.applied()).isEmpty();
@@ -271,7 +271,7 @@ class ChangeServiceTest {
     assertThat(attempt(moving(100), snapshot("one")))
         .isInstanceOfSatisfying(
             JobActionResult.Failed.class, failed -> assertThat(failed.uncertain()).isFalse());
-    assertThat(place.results("snapshot.create")).containsOnly(AuditResult.FAILED).hasSize(3);
+    assertThat(fixture.results("snapshot.create")).containsOnly(AuditResult.FAILED).hasSize(3);
   }
 
   /// Returns a system whose volume group changes just before each of the first `times` plans is
@@ -303,7 +303,7 @@ class ChangeServiceTest {
       system.reliable();
     }
     assertThat(lines()).noneMatch(line -> line.startsWith("begin"));
-    assertThat(place.results("snapshot.create")).containsOnly(AuditResult.FAILED);
+    assertThat(fixture.results("snapshot.create")).containsOnly(AuditResult.FAILED);
   }
 
   @Test
@@ -315,16 +315,16 @@ class ChangeServiceTest {
             InjectedFault.ANSWERS_GARBAGE,
             InjectedFault.IS_UNDONE)) {
       var doubts = new ArrayList<Boolean>();
-      place.changes().subscribe((_, isInDoubt) -> doubts.add(isInDoubt));
+      fixture.changes().subscribe((_, isInDoubt) -> doubts.add(isInDoubt));
       var result = attempt(failingToApply(mishap), snapshot("s-" + mishap));
       assertThat(result.isSuccess()).isFalse();
       assertThat(doubts).as(mishap.name()).containsExactly(mishap != InjectedFault.IS_UNDONE);
     }
     assertThat(lines()).filteredOn(line -> line.startsWith("begin")).hasSize(4);
-    assertThat(place.results("snapshot.create"))
+    assertThat(fixture.results("snapshot.create"))
         .containsExactly(
             AuditResult.PARTIAL, AuditResult.PARTIAL, AuditResult.PARTIAL, AuditResult.FAILED);
-    assertThat(place.recorder().open("host")).isEmpty();
+    assertThat(fixture.recorder().open("host")).isEmpty();
   }
 
   /// Returns a system that injects a fault whenever it applies a plan.
@@ -349,12 +349,12 @@ class ChangeServiceTest {
 
   @Test
   void nothingIsDoneThatCannotBeRecorded() throws IOException {
-    place.close();
+    fixture.close();
 
     assertThatThrownBy(() -> attempt(snapshot("one"))).isInstanceOf(IOException.class);
     assertThat(system.applied()).isEmpty();
-    place = new AgentFixture(directory);
-    assertThat(place.recorder().open("host")).isEmpty();
+    fixture = new AgentFixture(directory);
+    assertThat(fixture.recorder().open("host")).isEmpty();
   }
 
   @Test
@@ -364,26 +364,26 @@ class ChangeServiceTest {
         .isInstanceOf(InMemoryStorageSystem.Crash.class);
     assertThat(lines()).containsExactly("begin.snapshot.create done");
 
-    place.restart();
+    fixture.restart();
     assertThat(settle()).isTrue();
 
     assertThat(lines()).containsExactly("begin.snapshot.create done", "snapshot.create partial");
-    assertThat(place.records().getLast().entry().reason()).contains("outcome unknown");
-    assertThat(place.recorder().open("host")).isEmpty();
+    assertThat(fixture.records().getLast().entry().reason()).contains("outcome unknown");
+    assertThat(fixture.recorder().open("host")).isEmpty();
   }
 
   @Test
   void abandonedInspectionIsClosedAtNextStart() throws Exception {
     var intent = AuditIntent.scheduled("uid:0", "snapshot.verify", "host", "uuid");
-    place.recorder().beginRead(intent, "uuid", "looking into it");
+    fixture.recorder().beginRead(intent, "uuid", "looking into it");
     assertThat(settle()).isTrue();
     assertThat(lines()).containsExactly("begin.snapshot.verify done");
 
-    place.restart();
+    fixture.restart();
     assertThat(settle()).isTrue();
 
     assertThat(lines()).containsExactly("begin.snapshot.verify done", "snapshot.verify failed");
-    assertThat(place.recorder().open("host")).isEmpty();
+    assertThat(fixture.recorder().open("host")).isEmpty();
   }
 
   @Test
@@ -392,7 +392,7 @@ class ChangeServiceTest {
     assertThatThrownBy(() -> attempt(crashing, snapshot("one")))
         .isInstanceOf(InMemoryStorageSystem.Crash.class);
 
-    place.restart();
+    fixture.restart();
     assertThat(settle()).isTrue();
 
     assertThat(lines()).containsExactly("begin.snapshot.create done", "snapshot.create failed");
@@ -416,7 +416,7 @@ class ChangeServiceTest {
     var grown = system.inventory().volume(data).orElseThrow();
     assertThat(grown.fileSystem().usage().sizeBytes()).isEqualTo(grown.sizeBytes());
     assertThat(settle()).isTrue();
-    assertThat(place.problems().of("host")).isEmpty();
+    assertThat(fixture.problems().of("host")).isEmpty();
   }
 
   @Test
@@ -426,7 +426,7 @@ class ChangeServiceTest {
 
     var unwilling = failingTo("resume", system);
     assertThat(recovery(unwilling).recover()).isFalse();
-    assertThat(place.problems().of("host"))
+    assertThat(fixture.problems().of("host"))
         .singleElement()
         .satisfies(problem -> {
           assertThat(problem.code()).isEqualTo(ProblemCode.PLAN_UNFINISHED);
@@ -434,26 +434,26 @@ class ChangeServiceTest {
         });
 
     assertThat(settle()).isTrue();
-    assertThat(place.problems().of("host")).isEmpty();
-    assertThat(place.isIntact()).isTrue();
+    assertThat(fixture.problems().of("host")).isEmpty();
+    assertThat(fixture.isIntact()).isTrue();
   }
 
   /// The agent leaves a manual change alone while the process that started it is alive.
   @Test
   void pendingChangeOfAnotherProcessIsSkippedUntilItExits() throws Exception {
     var plan = system.plan(snapshot("one"));
-    place.recorder().begin(intent(), plan, "by hand");
+    fixture.recorder().begin(intent(), plan, "by hand");
     holds(ProcessIdentity.of(ProcessHandle.current().parent().orElseThrow().pid()));
     assertThat(recovery(system).isNeeded()).isFalse();
     assertThat(settle()).isTrue();
-    assertThat(place.recorder().open("host")).hasSize(1);
+    assertThat(fixture.recorder().open("host")).hasSize(1);
 
     // A later process reuses the PID.
     holds(new ProcessIdentity(ProcessHandle.current().parent().orElseThrow().pid(), 1));
     assertThat(recovery(system).isNeeded()).isTrue();
     assertThat(settle()).isTrue();
     assertThat(recovery(system).isNeeded()).isFalse();
-    assertThat(place.recorder().elsewhere()).isEmpty();
+    assertThat(fixture.recorder().elsewhere()).isEmpty();
     assertThat(lines()).containsExactly("begin.snapshot.create done", "snapshot.create failed");
   }
 
@@ -497,9 +497,9 @@ class ChangeServiceTest {
             _ -> {
               seen.countDown();
               working.join();
-              return List.of(new UnfinishedPlan(plan, place.time.instant(), 0));
+              return List.of(new UnfinishedPlan(plan, fixture.time.instant(), 0));
             });
-    var recovery = new InterruptedPlanRecovery(AgentFixture.host(looking), place.state());
+    var recovery = new InterruptedPlanRecovery(AgentFixture.host(looking), fixture.state());
 
     assertThat(recovery.recover()).isTrue();
     assertThat(lines()).containsExactly("begin.snapshot.create done", "snapshot.create done");
@@ -521,7 +521,7 @@ class ChangeServiceTest {
   }
 
   private void holds(ProcessIdentity holder) {
-    place
+    fixture
         .state()
         .database()
         .write(handle ->
@@ -553,7 +553,7 @@ class ChangeServiceTest {
   }
 
   private InterruptedPlanRecovery recovery(StorageSystem with) {
-    return new InterruptedPlanRecovery(AgentFixture.host(with), place.state());
+    return new InterruptedPlanRecovery(AgentFixture.host(with), fixture.state());
   }
 
   @Test
@@ -564,7 +564,7 @@ class ChangeServiceTest {
                 command.program().equals("memory")
                     ? ScriptedCommandRunner.failure(5, "no")
                     : ScriptedCommandRunner.success("")),
-            place.time);
+            fixture.time);
     var running =
         (StorageSystem)
             Proxy.newProxyInstance(
@@ -581,7 +581,7 @@ class ChangeServiceTest {
     commands.run(HostCommand.of("memory", "nobody listens"));
     attempt(running, snapshot("one"));
 
-    assertThat(place.records("snapshot.create").getFirst().entry().executed())
+    assertThat(fixture.records("snapshot.create").getFirst().entry().executed())
         .singleElement()
         .satisfies(executed -> {
           assertThat(executed.argv()).containsExactly("memory", "take the thin snapshot one");

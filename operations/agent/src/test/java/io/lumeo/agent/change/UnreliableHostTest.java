@@ -73,7 +73,7 @@ class UnreliableHostTest {
   /// One host and the successive agents that manage it.
   private static final class Simulation implements AutoCloseable {
     private final Path directory;
-    private final AgentFixture place;
+    private final AgentFixture fixture;
     private final InMemoryStorageSystem system;
     private final List<String> written;
     private final List<ResolvedPolicy> policies;
@@ -88,9 +88,9 @@ class UnreliableHostTest {
           Files.isWritable(memory)
               ? Files.createTempDirectory(memory, "story")
               : Files.createTempDirectory("story");
-      place = new AgentFixture(directory);
-      policies = place.configure(RULES).policies().stream().map(ResolvedPolicy::of).toList();
-      system = new InMemoryStorageSystem("host", place.time).group("vg0", 100 * GIB);
+      fixture = new AgentFixture(directory);
+      policies = fixture.configure(RULES).policies().stream().map(ResolvedPolicy::of).toList();
+      system = new InMemoryStorageSystem("host", fixture.time).group("vg0", 100 * GIB);
       system.thinPool("vg0", "thin", 20 * GIB, GIB);
       written =
           List.of(
@@ -104,12 +104,12 @@ class UnreliableHostTest {
       var host =
           AgentFixture.host(
               system, ScriptedCommandRunner.answering(_ -> ScriptedCommandRunner.success("")));
-      var changes = place.changes();
+      var changes = fixture.changes();
       isInDoubt = true;
       changes.subscribe((_, doubt) -> isInDoubt |= doubt);
-      recovery = new InterruptedPlanRecovery(host, place.state());
-      protection = new SnapshotScheduler(place.on(host));
-      growth = new AutoExtendRun(place.on(host));
+      recovery = new InterruptedPlanRecovery(host, fixture.state());
+      protection = new SnapshotScheduler(fixture.on(host));
+      growth = new AutoExtendRun(fixture.on(host));
     }
 
     /// Runs one round of each agent loop in sequence, restarting after a crash.
@@ -128,14 +128,14 @@ class UnreliableHostTest {
         // Continue with the next round, as the agent does. The outcome of recovery is unknown.
         isInDoubt = true;
       } catch (InMemoryStorageSystem.Crash crash) {
-        place.restart();
+        fixture.restart();
         start();
       }
     }
 
     @Override
     public void close() throws IOException {
-      place.close();
+      fixture.close();
       try (var files = Files.walk(directory)) {
         for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
           Files.delete(file);
@@ -150,14 +150,14 @@ class UnreliableHostTest {
       story.round();
       story.system.unreliable(random, 0.15, EnumSet.allOf(InjectedFault.class));
       for (var round = 0; round < 6; round++) {
-        story.place.time.pass(Duration.ofMinutes(20 + random.nextInt(40)));
+        story.fixture.time.pass(Duration.ofMinutes(20 + random.nextInt(40)));
         story.system.write(story.written.get(random.nextInt(3)), random.nextInt(4) * GIB);
         story.round();
         checkHalfGrown(story);
       }
       story.system.reliable();
       for (var round = 0; round < 2; round++) {
-        story.place.time.pass(Duration.ofHours(1));
+        story.fixture.time.pass(Duration.ofHours(1));
         story.round();
       }
       checkRecord(story);
@@ -170,7 +170,7 @@ class UnreliableHostTest {
   void anIncompleteGroupIsDeletedAndCreatedAgainAfterACrash() throws Exception {
     try (var story = new Simulation()) {
       story.round();
-      story.place.time.pass(Duration.ofHours(1));
+      story.fixture.time.pass(Duration.ofHours(1));
       var afterFirstSnapshot =
           new Random(0) {
             @Override
@@ -192,14 +192,14 @@ class UnreliableHostTest {
 
   /// Every applied change has an intent record and, eventually, a result record.
   private static void checkRecord(Simulation story) throws IOException {
-    var records = story.place.records();
+    var records = story.fixture.records();
     var begun = hashes(records, true);
     var ended = hashes(records, false);
     for (var plan : story.system.applied()) {
       assertThat(begun).contains(ChangeRecorder.hash(plan));
     }
     assertThat(ended).containsAll(begun);
-    assertThat(story.place.isIntact()).isTrue();
+    assertThat(story.fixture.isIntact()).isTrue();
   }
 
   private static Set<String> hashes(List<AuditRecord> records, boolean begun) {
@@ -211,10 +211,10 @@ class UnreliableHostTest {
   }
 
   private static void checkNothingIsOpen(Simulation story) throws StorageSystemException {
-    assertThat(story.place.recorder().open("host")).isEmpty();
+    assertThat(story.fixture.recorder().open("host")).isEmpty();
     assertThat(story.system.unfinishedPlans()).isEmpty();
-    assertThat(story.place.runs().inProgress("host")).isEmpty();
-    assertThat(story.place.problems().of("host"))
+    assertThat(story.fixture.runs().inProgress("host")).isEmpty();
+    assertThat(story.fixture.problems().of("host"))
         .noneMatch(problem -> problem.code() == ProblemCode.PLAN_UNFINISHED);
     var raw = find(story, "raw");
     assertThat(Objects.requireNonNull(raw.fileSystem()).usage().sizeBytes())
@@ -236,7 +236,7 @@ class UnreliableHostTest {
         Objects.requireNonNull(Objects.requireNonNull(raw.fileSystem()).usage()).sizeBytes()
             < raw.sizeBytes();
     if (isHalf) {
-      assertThat(story.isInDoubt || !story.place.problems().of("host").isEmpty()).isTrue();
+      assertThat(story.isInDoubt || !story.fixture.problems().of("host").isEmpty()).isTrue();
     }
   }
 
@@ -244,7 +244,7 @@ class UnreliableHostTest {
   private static void checkSnapshots(Simulation story) throws StorageSystemException {
     var made = createdAndNotRolledBack(story.system.applied());
     var hourly = RecurringHostJob.snapshot("hourly");
-    for (var run : story.place.runs().latest(hourly, "host", Integer.MAX_VALUE)) {
+    for (var run : story.fixture.runs().latest(hourly, "host", Integer.MAX_VALUE)) {
       if (run.succeeded()) {
         var key = new PolicyRunKey("hourly", run.scheduledAt());
         assertThat(made).contains(key.snapshotName("home"), key.snapshotName("mail"));
@@ -252,7 +252,7 @@ class UnreliableHostTest {
     }
     assertThat(story.system.inventory().volumes())
         .anyMatch(volume -> volume.isSnapshot() && !isInTrash(volume));
-    assertThat(story.place.runs().last(hourly, "host").orElseThrow().succeeded()).isTrue();
+    assertThat(story.fixture.runs().last(hourly, "host").orElseThrow().succeeded()).isTrue();
   }
 
   /// Returns the names of the created snapshots. A snapshot is recreated only after its incomplete

@@ -104,7 +104,7 @@ class ForecastsTest {
   void aPoolThatGrowsIsFullOnADay() {
     var host = HostFixture.host("db1");
     month(host, 0, 0);
-    monitors.onPoll(host.seen(NOW));
+    monitors.onPoll(host.successfulPoll(NOW));
     assertThat(round.perform(NOW)).isAfter(NOW);
     var outlook = round.forecast("db1").orElseThrow();
     var date = ExhaustionForecast.first(outlook.datesOf(HostFixture.POOL)).orElseThrow();
@@ -137,7 +137,7 @@ class ForecastsTest {
             "growth: [{name: g, pool: vg0/thin, threshold: 80%, step: 20%, reserve: 20GiB}]\n");
     var host = HostFixture.host("db1");
     month(host, 0, 0);
-    monitors.onPoll(host.seen(NOW));
+    monitors.onPoll(host.successfulPoll(NOW));
     round.perform(NOW);
     var outlook = round.forecast("db1").orElseThrow();
     var date = ExhaustionForecast.first(outlook.datesOf(HostFixture.POOL)).orElseThrow();
@@ -159,7 +159,7 @@ class ForecastsTest {
   void ruleChangeUpdatesForecastImmediately() {
     var host = HostFixture.host("db1");
     month(host, 0, 0);
-    monitors.onPoll(host.seen(NOW));
+    monitors.onPoll(host.successfulPoll(NOW));
     round.perform(NOW);
     var first = round.forecast("db1").orElseThrow();
     round.perform(NOW.plusSeconds(60));
@@ -201,7 +201,7 @@ class ForecastsTest {
     // The number of later snapshots must not matter.
     audit.addAll(
         Collections.nCopies(20_000, record(NOW, "snapshot.create", AuditResult.DONE, "data-uuid")));
-    monitors.onPoll(host.seen(NOW));
+    monitors.onPoll(host.successfulPoll(NOW));
     round.perform(NOW);
     var outlook =
         round
@@ -242,7 +242,7 @@ class ForecastsTest {
                         NOW.minus(Duration.ofDays(15)), UsageJumpEvent.Kind.NEW_RULES))));
     assertThat(changes.events(inventory, NOW.minus(Duration.ofDays(7)))).isEmpty();
 
-    monitors.onPoll(host.seen(NOW));
+    monitors.onPoll(host.successfulPoll(NOW));
     round.perform(NOW);
     assertThat(
             round
@@ -319,7 +319,7 @@ class ForecastsTest {
     var host = HostFixture.host("db1");
     for (var minute = 0; minute < 10; minute++) {
       host.poolUsedBytes += 2 * HostFixture.GIB;
-      monitors.onPoll(host.seen(NOW.plusSeconds(minute * 60L)));
+      monitors.onPoll(host.successfulPoll(NOW.plusSeconds(minute * 60L)));
     }
     assertThat(foreseen.timeToFull("db1", HostFixture.POOL, AutoExtendTargetKind.POOL_DATA))
         .contains(Duration.ofMinutes(15));
@@ -339,7 +339,7 @@ class ForecastsTest {
             .with(HostFixture.snapshot("new", "root-uuid", NOW.minusSeconds(60), 1 << 20));
     assertThat(ChangeRateStore.of(host.inventory(NOW), NOW))
         .isEqualTo(Map.of("home-uuid", 20L << 20));
-    monitors.onPoll(host.seen(NOW));
+    monitors.onPoll(host.successfulPoll(NOW));
     round.perform(NOW);
     assertThat(foreseen.changedBytesPerHour("db1", "home-uuid")).hasValue(20 << 20);
     assertThat(foreseen.changedBytesPerHour("db1", "root-uuid")).isEmpty();

@@ -133,7 +133,7 @@ class SnapshotSpaceTest {
     try (var database = StateDatabase.open(directory.resolve("state.db"))) {
       var monitors =
           new HostMonitorRegistry(TimeSeriesStore.open(database), (settings, at) -> Map.of());
-      monitors.onPoll(host.seen(NOW));
+      monitors.onPoll(host.successfulPoll(NOW));
       try (var round = new SnapshotSpaceJob(monitors, () -> directory)) {
         assertThat(round.perform(NOW)).isAfter(NOW);
         await()
@@ -151,7 +151,7 @@ class SnapshotSpaceTest {
               HostFixture.POOL)
           .write(directory, HostFixture.POOL);
       host.spaces = null;
-      monitors.onPoll(host.seen(NOW));
+      monitors.onPoll(host.successfulPoll(NOW));
       try (var failing = new SnapshotSpaceJob(monitors, () -> directory)) {
         failing.perform(NOW);
       }

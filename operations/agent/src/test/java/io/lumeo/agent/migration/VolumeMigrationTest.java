@@ -61,7 +61,7 @@ class VolumeMigrationTest {
 
   @TempDir Path directory;
 
-  private AgentFixture place;
+  private AgentFixture fixture;
   private Configuration configuration;
   private InMemoryStorageSystem near;
   private InMemoryStorageSystem far;
@@ -87,13 +87,13 @@ class VolumeMigrationTest {
 
   @BeforeEach
   void begin() throws IOException {
-    place = new AgentFixture(directory);
+    fixture = new AgentFixture(directory);
     newSystems();
   }
 
   @AfterEach
   void end() throws IOException {
-    place.close();
+    fixture.close();
   }
 
   private void newSystems() {
@@ -102,11 +102,11 @@ class VolumeMigrationTest {
     home = near.thinVolume("thin", "home", GIB);
     near.setMounted(home, false);
     near.overwrite(home, new VolumeRange(0, 1 << 16));
-    configuration = place.configure(POLICY.formatted(home));
+    configuration = fixture.configure(POLICY.formatted(home));
   }
 
   private InMemoryStorageSystem system(String name, String group) {
-    return new InMemoryStorageSystem(name, place.time)
+    return new InMemoryStorageSystem(name, fixture.time)
         .group(group, 100 * GIB)
         .thinPool(group, "thin", 50 * GIB, GIB);
   }
@@ -138,7 +138,7 @@ class VolumeMigrationTest {
       @Override
       public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
         asked.merge(name() + " change", 1, Integer::sum);
-        place.time.pass(Duration.ofSeconds(1));
+        fixture.time.pass(Duration.ofSeconds(1));
         if (untilEvent-- == 0) {
           event.happen();
         }
@@ -163,9 +163,9 @@ class VolumeMigrationTest {
         });
     return new MigrationRun(
         migration(),
-        place.on(AgentFixture.host(eventful(near), commands)),
+        fixture.on(AgentFixture.host(eventful(near), commands)),
         AgentFixture.host(eventful(far)),
-        new ChangeService(place.time), // its audit records would dominate the test's run time
+        new ChangeService(fixture.time), // its audit records would dominate the test's run time
         ChangeAuthor.manual("uid:0", "anna", "local"));
   }
 
@@ -227,7 +227,7 @@ class VolumeMigrationTest {
 
     assertMoved(finished);
     assertThat(finished.transferredBytes()).isEqualTo(MIB);
-    assertThat(place.results("migration.finish"))
+    assertThat(fixture.results("migration.finish"))
         .endsWith(AuditResult.DONE)
         .contains(AuditResult.FAILED);
   }
@@ -453,12 +453,12 @@ class VolumeMigrationTest {
     assertThatThrownBy(() -> run().catchUp(ProgressMonitor.none())).isInstanceOf(Killed.class);
     var half = far.contents().volumes().getFirst().uuid();
     for (int hour = 0; hour < 3; hour++) {
-      place.time.pass(Duration.ofHours(1));
+      fixture.time.pass(Duration.ofHours(1));
       run().snapshot();
     }
     var agent =
         new SequentialReplicator(
-            place.on(AgentFixture.host(near)), _ -> Optional.of(AgentFixture.host(far)));
+            fixture.on(AgentFixture.host(near)), _ -> Optional.of(AgentFixture.host(far)));
 
     try (var locks = new MigrationLocks(configuration)) {
       assertThat(locks.add(MigrationLocks.ofCopying(migration()))).isTrue();

@@ -53,7 +53,7 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
 
   @TempDir Path directory;
 
-  private AgentFixture place;
+  private AgentFixture fixture;
   private List<ConfigSourceFile> sources;
   private Configuration configuration;
   private InMemoryStorageSystem near;
@@ -86,8 +86,8 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
 
   @BeforeEach
   void begin() throws IOException {
-    place = new AgentFixture(directory);
-    configuration = place.configure(FAR);
+    fixture = new AgentFixture(directory);
+    configuration = fixture.configure(FAR);
     var main = "state: %s\nhosts:\n  - {name: host, kind: lvm}\n%s".formatted(directory, FAR);
     sources = List.of(new ConfigSourceFile("lumeo.yaml", main));
     near = system("host");
@@ -98,7 +98,7 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
 
   @AfterEach
   void end() throws IOException {
-    place.close();
+    fixture.close();
   }
 
   @Test
@@ -148,7 +148,7 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
   @Test
   void aFinishWaitsForARunAndARunByHandIsRefusedMeanwhile() throws Exception {
     var endpoints = start(Optional.empty());
-    var context = place.on(AgentFixture.host(near));
+    var context = fixture.on(AgentFixture.host(near));
     var policy = ResolvedPolicy.of(endpoints.migration().policy());
     var run = MigrationLocks.forRun(context, policy).orElseThrow();
     whileWaiting =
@@ -196,7 +196,7 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
     for (int hour = 0; hour < 5; hour++) {
       write();
       migrator().snapshot(endpoints);
-      new SequentialReplicator(place.on(endpoints.source()), _ -> Optional.of(endpoints.target()))
+      new SequentialReplicator(fixture.on(endpoints.source()), _ -> Optional.of(endpoints.target()))
           .round();
     }
 
@@ -221,7 +221,7 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
   @Test
   void aFinishThatWaitsForTheWriterGivesWayToACancel() throws Exception {
     var endpoints = start(Optional.empty());
-    var context = place.on(AgentFixture.host(near));
+    var context = fixture.on(AgentFixture.host(near));
     var author = migrator().author();
     var run =
         new MigrationRun(
@@ -274,7 +274,7 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
         };
 
     new SequentialReplicator(
-            place.on(endpoints.source()), _ -> Optional.of(endpoints.target().with(system)))
+            fixture.on(endpoints.source()), _ -> Optional.of(endpoints.target().with(system)))
         .round();
 
     assertThat(ended).containsExactly(own);
@@ -287,7 +287,7 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
   }
 
   private InMemoryStorageSystem system(String name) {
-    return new InMemoryStorageSystem(name, place.time)
+    return new InMemoryStorageSystem(name, fixture.time)
         .group("vg", 100 * GIB)
         .thinPool("vg", "thin", 50 * GIB, GIB);
   }
@@ -297,7 +297,7 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
   }
 
   private void write() {
-    place.time.pass(Duration.ofHours(1));
+    fixture.time.pass(Duration.ofHours(1));
     near.overwrite(home, new VolumeRange(0, 1 << 16));
   }
 
@@ -311,7 +311,7 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
 
   private VolumeMigrator migrator() {
     return new VolumeMigrator(
-        this, ChangeAuthor.manual("uid:0", "anna", "local"), place.time, ProgressMonitor.none());
+        this, ChangeAuthor.manual("uid:0", "anna", "local"), fixture.time, ProgressMonitor.none());
   }
 
   private Endpoints start(Optional<String> address) throws Exception {
@@ -335,10 +335,10 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
 
   /// Runs twice, because the first evaluation of a schedule only records the time.
   private void runAgent() throws Exception {
-    var here = place.on(AgentFixture.host(near));
-    var there = place.on(AgentFixture.host(far));
+    var here = fixture.on(AgentFixture.host(near));
+    var there = fixture.on(AgentFixture.host(far));
     for (int round = 0; round < 2; round++) {
-      place.time.pass(Duration.ofMinutes(1));
+      fixture.time.pass(Duration.ofMinutes(1));
       new SnapshotScheduler(here).round(policiesHere, seen);
       new SnapshotScheduler(there).round(policiesThere);
       new SequentialReplicator(here, _ -> Optional.of(there.host())).round();
@@ -365,7 +365,7 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
       beforeRemoval.force();
     }
     sources = edit.of(editor());
-    configuration = place.configure(FAR + (sources.size() > 1 ? sources.getLast().text() : ""));
+    configuration = fixture.configure(FAR + (sources.size() > 1 ? sources.getLast().text() : ""));
   }
 
   @Override
@@ -397,7 +397,7 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
   @Override
   public <T> T within(Endpoints endpoints, VolumeMigrator.Work<JobRunContext, T> work)
       throws StorageSystemException, IOException, InterruptedException {
-    return work.with(place.on(endpoints.source()));
+    return work.with(fixture.on(endpoints.source()));
   }
 
   @Override

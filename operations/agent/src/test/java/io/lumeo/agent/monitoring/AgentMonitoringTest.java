@@ -46,11 +46,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class AgentMonitoringTest {
-  private static final String TOLD = MonitoringHarness.CHANNEL + "alerts: {channels: [team]}\n";
+  private static final String NOTIFY_TEAM = MonitoringHarness.CHANNEL + "alerts: {channels: [team]}\n";
 
   @TempDir Path directory;
 
-  MonitoringHarness station(String yaml) throws IOException {
+  MonitoringHarness harness(String yaml) throws IOException {
     return new MonitoringHarness(directory, yaml);
   }
 
@@ -58,20 +58,20 @@ class AgentMonitoringTest {
   /// the pool is full.
   @Test
   void burstAlertsBeforePoolIsFull() throws IOException, InterruptedException {
-    try (var station = station(TOLD)) {
+    try (var harness = harness(NOTIFY_TEAM)) {
       var host = HostFixture.host("db1");
-      station.hosts.add(host);
-      station.polls(10);
-      assertThat(station.notifications()).isEmpty();
+      harness.hosts.add(host);
+      harness.polls(10);
+      assertThat(harness.notifications()).isEmpty();
       var polls = 0;
-      while (station.notifications.isEmpty()) {
+      while (harness.notifications.isEmpty()) {
         host.poolUsedBytes += HostFixture.GIB / 2;
-        station.poll();
+        harness.poll();
         polls++;
       }
       assertThat(host.poolUsedBytes).isLessThan(host.poolBytes * 65 / 100);
       assertThat(polls).isLessThan(30);
-      assertThat(station.notifications().getFirst())
+      assertThat(harness.notifications().getFirst())
           .contains("Thin pool vg0/thin on db1 will be full in")
           .contains("extend-pool-data db1:vg0/thin 120G")
           .contains("at the current rate")
@@ -81,43 +81,43 @@ class AgentMonitoringTest {
 
   @Test
   void importsThatFitRaiseNoAlert() throws IOException, InterruptedException {
-    try (var station = station(TOLD)) {
+    try (var harness = harness(NOTIFY_TEAM)) {
       var host = HostFixture.host("db1");
       host.poolUsedBytes = 0;
-      station.hosts.add(host);
-      station.polls(4);
+      harness.hosts.add(host);
+      harness.polls(4);
       // GiB per poll: a small import, a large one that a poll splits, and a longer one.
       for (long gibibytes : List.of(1, 0, 0, 20, 20, 0, 0, 2, 2, 2, 2, 0, 0)) {
         host.poolUsedBytes += gibibytes * HostFixture.GIB;
-        station.poll();
+        harness.poll();
       }
-      station.polls(60);
-      assertThat(station.notifications()).isEmpty();
+      harness.polls(60);
+      assertThat(harness.notifications()).isEmpty();
     }
   }
 
   /// This holds even after repeated bursts and with a trickle of ongoing writes.
   @Test
   void aBurstIsResolvedMinutesAfterItsWriterHasStopped() throws IOException, InterruptedException {
-    try (var station = station(TOLD)) {
+    try (var harness = harness(NOTIFY_TEAM)) {
       var host = HostFixture.host("db1");
-      station.hosts.add(host);
+      harness.hosts.add(host);
       for (var minutes : List.of(8, 11, 11)) {
         host.poolUsedBytes = 50 * HostFixture.GIB;
-        station.poll();
+        harness.poll();
         for (var poll = 0; poll < 16; poll++) {
           host.poolUsedBytes += HostFixture.GIB;
-          station.poll();
+          harness.poll();
         }
-        assertThat(station.notifications())
+        assertThat(harness.notifications())
             .singleElement()
             .asString()
             .contains("PoolFillingFast", "firing");
         for (var poll = 0; poll < 4 * minutes; poll++) {
           host.poolUsedBytes += 1 << 20;
-          station.poll();
+          harness.poll();
         }
-        assertThat(station.notifications())
+        assertThat(harness.notifications())
             .singleElement()
             .asString()
             .contains("resolved", "has stopped filling up");
@@ -127,132 +127,132 @@ class AgentMonitoringTest {
 
   @Test
   void manualFixResolvesImmediately() throws IOException, InterruptedException {
-    try (var station = station(TOLD)) {
+    try (var harness = harness(NOTIFY_TEAM)) {
       var host = HostFixture.host("db1");
       host.poolUsedBytes = 85 * HostFixture.GIB;
-      station.hosts.add(host);
-      station.poll();
-      assertThat(station.watch.statuses().of("db1")).isEqualTo(DisplayedHealthStatus.WARNING);
+      harness.hosts.add(host);
+      harness.poll();
+      assertThat(harness.monitoring.statuses().of("db1")).isEqualTo(DisplayedHealthStatus.WARNING);
       host.poolBytes += 20 * HostFixture.GIB;
-      station.watch.onPoll(host.seen(station.now));
-      station.watch.recheck("db1");
-      assertThat(station.watch.statuses().of("db1")).isEqualTo(DisplayedHealthStatus.OK);
+      harness.monitoring.onPoll(host.successfulPoll(harness.now));
+      harness.monitoring.recheck("db1");
+      assertThat(harness.monitoring.statuses().of("db1")).isEqualTo(DisplayedHealthStatus.OK);
     }
   }
 
   @Test
   void healthCheckProblemsNotifyUnlessInfo() throws IOException, InterruptedException {
-    try (var station = station(TOLD)) {
+    try (var harness = harness(NOTIFY_TEAM)) {
       var host = HostFixture.host("db1");
       for (var problem : List.of(ProblemCode.ARRAY_DEGRADED, ProblemCode.DEVICE_GROWN)) {
         host.problems.add(Problem.of(problem, "/dev/md0", "so"));
       }
-      station.hosts.add(host);
-      station.poll();
-      station.now = station.now.plus(Duration.ofMinutes(15));
-      station.polls(10);
-      assertThat(station.notifications())
+      harness.hosts.add(host);
+      harness.poll();
+      harness.now = harness.now.plus(Duration.ofMinutes(15));
+      harness.polls(10);
+      assertThat(harness.notifications())
           .singleElement()
           .asString()
           .contains("ArrayDegraded", "/dev/md0 on db1")
           .doesNotContain("DeviceGrown");
 
-      station.restart();
-      station.polls(24);
-      assertThat(station.notifications()).as("until the next check it stands").isEmpty();
-      assertThat(station.watch.alerts()).hasSize(2);
+      harness.restart();
+      harness.polls(24);
+      assertThat(harness.notifications()).as("until the next check it stands").isEmpty();
+      assertThat(harness.monitoring.alerts()).hasSize(2);
 
       host.problems.clear();
-      station.watch.checkAgain(station.watch.alerts().getFirst().alert());
-      assertThat(station.watch.statuses().of("db1")).isEqualTo(DisplayedHealthStatus.OK);
+      harness.monitoring.checkAgain(harness.monitoring.alerts().getFirst().alert());
+      assertThat(harness.monitoring.statuses().of("db1")).isEqualTo(DisplayedHealthStatus.OK);
     }
   }
 
   @Test
   void theStatusDoesNotWaitForAnAlertToFireOrToResolve() throws IOException, InterruptedException {
-    try (var station = station(TOLD)) {
+    try (var harness = harness(NOTIFY_TEAM)) {
       var host = HostFixture.host("db1");
-      station.silent.add(host);
-      station.poll();
-      assertThat(station.notifications()).isEmpty();
-      assertThat(station.watch.statuses().overall()).isEqualTo(DisplayedHealthStatus.CRITICAL);
-      station.polls(10);
-      assertThat(station.notifications()).hasSize(1);
-      station.silent.clear();
-      station.hosts.add(host);
-      station.poll();
-      assertThat(station.notifications()).isEmpty();
-      assertThat(station.watch.statuses().overall()).isEqualTo(DisplayedHealthStatus.OK);
+      harness.unreachable.add(host);
+      harness.poll();
+      assertThat(harness.notifications()).isEmpty();
+      assertThat(harness.monitoring.statuses().overall()).isEqualTo(DisplayedHealthStatus.CRITICAL);
+      harness.polls(10);
+      assertThat(harness.notifications()).hasSize(1);
+      harness.unreachable.clear();
+      harness.hosts.add(host);
+      harness.poll();
+      assertThat(harness.notifications()).isEmpty();
+      assertThat(harness.monitoring.statuses().overall()).isEqualTo(DisplayedHealthStatus.OK);
     }
   }
 
   @Test
   void theAdvisedSizeIsBelowTheConfiguredThreshold() throws IOException, InterruptedException {
-    try (var station =
-        station(
+    try (var harness =
+        harness(
             MonitoringHarness.CHANNEL
                 + "alerts: {channels: [team], rules: {pool-data-full: {warning: 55%}}}\n")) {
       var host = HostFixture.host("db1");
       host.poolUsedBytes = 99 * HostFixture.GIB;
-      station.hosts.add(host);
-      station.poll();
-      assertThat(station.notifications().toString()).contains("extend-pool-data db1:vg0/thin 198G");
+      harness.hosts.add(host);
+      harness.poll();
+      assertThat(harness.notifications().toString()).contains("extend-pool-data db1:vg0/thin 198G");
     }
   }
 
   @Test
   void aHealthChangeIsEvaluatedWithoutWaitingForTheNextRound() throws Exception {
-    try (var station = station(TOLD)) {
+    try (var harness = harness(NOTIFY_TEAM)) {
       var host = HostFixture.host("db1");
       host.isInventoryCheap = true;
-      station.hosts.add(host);
-      station.poll();
+      harness.hosts.add(host);
+      harness.poll();
 
       host.poolHealth = new HealthStatus(HealthStatus.State.FAILED, "no leader");
-      station.watch.onPoll(host.seen(station.now));
-      assertThat(station.watch.statuses().of("db1")).isEqualTo(DisplayedHealthStatus.CRITICAL);
+      harness.monitoring.onPoll(host.successfulPoll(harness.now));
+      assertThat(harness.monitoring.statuses().of("db1")).isEqualTo(DisplayedHealthStatus.CRITICAL);
 
       host.poolHealth = HealthStatus.ok();
-      station.watch.onPoll(host.seen(station.now));
-      assertThat(station.watch.statuses().of("db1")).isEqualTo(DisplayedHealthStatus.OK);
+      harness.monitoring.onPoll(host.successfulPoll(harness.now));
+      assertThat(harness.monitoring.statuses().of("db1")).isEqualTo(DisplayedHealthStatus.OK);
     }
   }
 
   /// A cluster reports size 0 while it waits for its datanodes.
   @Test
   void aPoolOfSizeZeroIsNeitherFullNorFillingWhenItReturns() throws Exception {
-    try (var station = station(TOLD)) {
+    try (var harness = harness(NOTIFY_TEAM)) {
       var host = HostFixture.host("db1");
       host.poolBytes = 0;
       host.poolUsedBytes = 0;
-      station.hosts.add(host);
-      station.polls(10);
-      assertThat(station.watch.alerts()).isEmpty();
+      harness.hosts.add(host);
+      harness.polls(10);
+      assertThat(harness.monitoring.alerts()).isEmpty();
       var series = new SeriesKey("db1", HostFixture.POOL, SeriesMetric.DATA_USED);
-      assertThat(CapacityUsage.of(host.inventory(station.now)))
+      assertThat(CapacityUsage.of(host.inventory(harness.now)))
           .extracting(CapacityUsage::series)
           .doesNotContain(series);
-      assertThat(new HostMonitor((_, _) -> Map.of()).onPoll(host.seen(station.now)).values())
+      assertThat(new HostMonitor((_, _) -> Map.of()).onPoll(host.successfulPoll(harness.now)).values())
           .doesNotContainKey(series);
 
-      station.hosts.set(0, HostFixture.host("db1"));
-      station.polls(10);
-      assertThat(station.watch.alerts()).isEmpty();
-      assertThat(station.notifications()).isEmpty();
+      harness.hosts.set(0, HostFixture.host("db1"));
+      harness.polls(10);
+      assertThat(harness.monitoring.alerts()).isEmpty();
+      assertThat(harness.notifications()).isEmpty();
     }
   }
 
   @Test
   void extensionNotifiesOnce() throws IOException, InterruptedException {
-    try (var station = station(TOLD)) {
+    try (var harness = harness(NOTIFY_TEAM)) {
       var host = HostFixture.host("db1");
-      station.hosts.add(host);
-      station.poll();
+      harness.hosts.add(host);
+      harness.poll();
       host.poolBytes += 20 * HostFixture.GIB;
-      station.polls(3);
-      station.restart();
-      station.polls(3);
-      assertThat(station.notifications())
+      harness.polls(3);
+      harness.restart();
+      harness.polls(3);
+      assertThat(harness.notifications())
           .singleElement()
           .asString()
           .contains(
@@ -263,13 +263,13 @@ class AgentMonitoringTest {
   /// Slow growth raises an alert a week ahead, with the expected date.
   @Test
   void fillingPoolAlertsWeeksAhead() throws IOException, InterruptedException {
-    try (var station = station(TOLD)) {
+    try (var harness = harness(NOTIFY_TEAM)) {
       var host = HostFixture.host("db1");
       host.poolUsedBytes = 78 * HostFixture.GIB;
-      station.hosts.add(host);
-      month(station, host);
-      station.polls(60);
-      assertThat(station.notifications())
+      harness.hosts.add(host);
+      month(harness, host);
+      harness.polls(60);
+      assertThat(harness.notifications())
           .singleElement()
           .asString()
           .contains(
@@ -277,12 +277,12 @@ class AgentMonitoringTest {
               "Thin pool vg0/thin on db1 may be full in 6 d",
               "(data)",
               "Expected at 2026-03-");
-      assertThat(station.watch.outlooks()).containsOnlyKeys("db1");
-      station.configuration =
-          station.configured(TOLD + "growth: [{name: g, pool: vg0/thin, threshold: 90%}]\n");
-      station.now = station.now.plus(Duration.ofHours(2));
-      station.polls(400);
-      assertThat(station.notifications())
+      assertThat(harness.monitoring.outlooks()).containsOnlyKeys("db1");
+      harness.configuration =
+          harness.configured(NOTIFY_TEAM + "growth: [{name: g, pool: vg0/thin, threshold: 90%}]\n");
+      harness.now = harness.now.plus(Duration.ofHours(2));
+      harness.polls(400);
+      assertThat(harness.notifications())
           .as("what is extended in time is not full")
           .singleElement()
           .asString()
@@ -290,83 +290,83 @@ class AgentMonitoringTest {
     }
   }
 
-  private static void month(MonitoringHarness station, HostFixture host) {
-    var samples = TimeSeriesStore.openReadOnly(station.database);
+  private static void month(MonitoringHarness harness, HostFixture host) {
+    var samples = TimeSeriesStore.openReadOnly(harness.database);
     var polls = new ArrayList<MetricsPoll>();
     for (var hour = 0; hour < 30 * 24; hour++) {
       polls.add(
           new MetricsPoll(
-              station.now.minus(Duration.ofHours(30L * 24 - hour)),
+              harness.now.minus(Duration.ofHours(30L * 24 - hour)),
               Map.of(
                   new SeriesKey(host.name, HostFixture.POOL, SeriesMetric.DATA_USED),
                   host.poolUsedBytes - (30 * 24 - hour) * 3.4 * HostFixture.GIB / 24)));
     }
     samples.addAll(polls);
     samples.flush();
-    samples.rollUp(station.now);
+    samples.rollUp(harness.now);
   }
 
   @Test
   void anAlertIsPendingThenFiresThenEndsOverARestart() throws IOException, InterruptedException {
-    try (var station = station(TOLD)) {
+    try (var harness = harness(NOTIFY_TEAM)) {
       var host = HostFixture.host("db1");
-      station.silent.add(host);
-      station.polls(5);
-      assertThat(station.notifications()).as("pending").isEmpty();
-      station.restart();
-      station.polls(4);
-      assertThat(station.notifications())
+      harness.unreachable.add(host);
+      harness.polls(5);
+      assertThat(harness.notifications()).as("pending").isEmpty();
+      harness.restart();
+      harness.polls(4);
+      assertThat(harness.notifications())
           .singleElement()
           .asString()
           .contains("Host db1 is not responding", "critical");
-      station.restart();
-      station.polls(20);
-      assertThat(station.notifications()).as("told once").isEmpty();
-      station.silent.clear();
-      station.hosts.add(host);
-      station.polls(20);
-      assertThat(station.notifications()).singleElement().asString().contains("resolved");
+      harness.restart();
+      harness.polls(20);
+      assertThat(harness.notifications()).as("told once").isEmpty();
+      harness.unreachable.clear();
+      harness.hosts.add(host);
+      harness.polls(20);
+      assertThat(harness.notifications()).singleElement().asString().contains("resolved");
     }
   }
 
   @Test
   void reloadChangesAlertCriteria() throws IOException, InterruptedException {
-    try (var station = station(TOLD)) {
+    try (var harness = harness(NOTIFY_TEAM)) {
       var host = HostFixture.host("db1");
       host.poolUsedBytes = 60 * HostFixture.GIB;
-      station.hosts.add(host);
-      station.polls(3);
-      assertThat(station.notifications()).isEmpty();
-      station.configuration =
-          station.configured(
+      harness.hosts.add(host);
+      harness.polls(3);
+      assertThat(harness.notifications()).isEmpty();
+      harness.configuration =
+          harness.configured(
               MonitoringHarness.CHANNEL
                   + "alerts: {channels: [team], rules: {pool-data-full: {warning: 55%}}}\n");
-      station.polls(3);
-      assertThat(station.notifications())
+      harness.polls(3);
+      assertThat(harness.notifications())
           .singleElement()
           .asString()
           .contains("Data of thin pool vg0/thin on db1 is 60 % full");
-      station.configuration =
-          station.configured(
+      harness.configuration =
+          harness.configured(
               MonitoringHarness.CHANNEL
                   + "alerts: {channels: [team], rules: {pool-data-full: {enabled: false}}}\n");
-      station.polls(10);
-      assertThat(station.notifications()).singleElement().asString().contains("resolved");
+      harness.polls(10);
+      assertThat(harness.notifications()).singleElement().asString().contains("resolved");
     }
   }
 
   @Test
   void slowVolumeAlerts() throws IOException, InterruptedException {
-    try (var station =
-        station(TOLD + "monitors: {limits: [{volumes: [{name: pg}], latency: 20ms}]}\n")) {
-      station.hosts.add(
+    try (var harness =
+        harness(NOTIFY_TEAM + "monitors: {limits: [{volumes: [{name: pg}], latency: 20ms}]}\n")) {
+      harness.hosts.add(
           HostFixture.host("db1").with(HostFixture.thin("pg")).with(HostFixture.thin("other")));
       for (var poll = 0; poll < 40; poll++) {
-        station.counters.put("pg-uuid", counted(poll, 30));
-        station.counters.put("other-uuid", counted(poll, 30));
-        station.poll();
+        harness.counters.put("pg-uuid", counted(poll, 30));
+        harness.counters.put("other-uuid", counted(poll, 30));
+        harness.poll();
       }
-      assertThat(station.notifications())
+      assertThat(harness.notifications())
           .singleElement()
           .asString()
           .contains("Operations on volume vg0/pg on db1 take 30 ms")
@@ -382,18 +382,18 @@ class AgentMonitoringTest {
 
   @Test
   void agentFailuresAlert() throws IOException, InterruptedException {
-    try (var station =
-        station(TOLD + "policies: [{id: p, volumes: [{name: a}], schedule: '@hourly'}]\n")) {
-      station.hosts.add(HostFixture.host("db1"));
-      report(station, ProblemCode.EXTENSION_FAILED, "vg0/thin metadata");
-      report(station, ProblemCode.POOL_NOT_MONITORED, "vg0/thin");
-      report(station, ProblemCode.AUDIT_LOG_BROKEN, "audit");
-      report(station, ProblemCode.SNAPSHOT_CLEAN_UP_FAILED, ProblemStore.trashOf("p"));
-      report(station, ProblemCode.SNAPSHOT_RUN_FAILED, "vg0/a");
-      report(station, ProblemCode.PLAN_UNFINISHED, "plan-7");
-      station.runs.handledUpTo(RecurringHostJob.snapshot("p"), "db1", station.now);
-      station.poll();
-      assertThat(station.notifications())
+    try (var harness =
+        harness(NOTIFY_TEAM + "policies: [{id: p, volumes: [{name: a}], schedule: '@hourly'}]\n")) {
+      harness.hosts.add(HostFixture.host("db1"));
+      report(harness, ProblemCode.EXTENSION_FAILED, "vg0/thin metadata");
+      report(harness, ProblemCode.POOL_NOT_MONITORED, "vg0/thin");
+      report(harness, ProblemCode.AUDIT_LOG_BROKEN, "audit");
+      report(harness, ProblemCode.SNAPSHOT_CLEAN_UP_FAILED, ProblemStore.trashOf("p"));
+      report(harness, ProblemCode.SNAPSHOT_RUN_FAILED, "vg0/a");
+      report(harness, ProblemCode.PLAN_UNFINISHED, "plan-7");
+      harness.runs.handledUpTo(RecurringHostJob.snapshot("p"), "db1", harness.now);
+      harness.poll();
+      assertThat(harness.notifications())
           .singleElement()
           .asString()
           .contains("vg0/thin metadata on db1 could not be extended")
@@ -402,9 +402,9 @@ class AgentMonitoringTest {
           .contains("The audit log is corrupt")
           .contains("Policy p could not remove its expired snapshots on db1")
           .doesNotContain("are unfinished");
-      station.problems.clear("db1", ProblemCode.EXTENSION_FAILED, "vg0/thin metadata");
-      station.polls(60);
-      assertThat(station.notifications().toString())
+      harness.problems.clear("db1", ProblemCode.EXTENSION_FAILED, "vg0/thin metadata");
+      harness.polls(60);
+      assertThat(harness.notifications().toString())
           .contains("resolved")
           .contains("1 changes on db1 are unfinished");
     }
@@ -412,35 +412,35 @@ class AgentMonitoringTest {
 
   @Test
   void delegatedPoolBeyondMaximumAlerts() throws IOException, InterruptedException {
-    try (var station = station(TOLD)) {
-      station.hosts.add(HostFixture.host("db1"));
-      report(station, ProblemCode.AUTO_EXTEND_BEYOND_LIMIT, "vg0/thin data");
-      station.poll();
-      assertThat(station.notifications())
+    try (var harness = harness(NOTIFY_TEAM)) {
+      harness.hosts.add(HostFixture.host("db1"));
+      report(harness, ProblemCode.AUTO_EXTEND_BEYOND_LIMIT, "vg0/thin data");
+      harness.poll();
+      assertThat(harness.notifications())
           .singleElement()
           .asString()
           .contains("LVM's next extension of thin pool vg0/thin on db1 will exceed the limits")
           .contains("explain-growth db1")
           .doesNotContain("dmeventd");
-      station.problems.clear("db1", ProblemCode.AUTO_EXTEND_BEYOND_LIMIT, "vg0/thin data");
-      station.polls(60);
-      assertThat(station.notifications()).singleElement().asString().contains("resolved");
+      harness.problems.clear("db1", ProblemCode.AUTO_EXTEND_BEYOND_LIMIT, "vg0/thin data");
+      harness.polls(60);
+      assertThat(harness.notifications()).singleElement().asString().contains("resolved");
     }
   }
 
   /// Lumeo never uses the reserve, so it does not count as headroom.
   @Test
   void reserveBlockingGrowthAlerts() throws IOException, InterruptedException {
-    try (var station =
-        station(TOLD + "growth: [{name: g, pool: vg0/thin, step: 20GiB, reserve: 50GiB}]\n")) {
+    try (var harness =
+        harness(NOTIFY_TEAM + "growth: [{name: g, pool: vg0/thin, step: 20GiB, reserve: 50GiB}]\n")) {
       var host = HostFixture.host("db1");
       host.groupUsedGib = 130;
-      station.hosts.add(host);
-      station.polls(3);
-      assertThat(station.notifications()).as("70 GiB are free").isEmpty();
+      harness.hosts.add(host);
+      harness.polls(3);
+      assertThat(harness.notifications()).as("70 GiB are free").isEmpty();
       host.groupUsedGib = 144;
-      station.polls(3);
-      assertThat(station.notifications())
+      harness.polls(3);
+      assertThat(harness.notifications())
           .singleElement()
           .asString()
           .contains(
@@ -449,16 +449,16 @@ class AgentMonitoringTest {
     }
   }
 
-  private static void report(MonitoringHarness station, ProblemCode kind, String object) {
-    station.problems.report("db1", kind, object, "because the test wants it", station.now);
+  private static void report(MonitoringHarness harness, ProblemCode kind, String object) {
+    harness.problems.report("db1", kind, object, "because the test wants it", harness.now);
   }
 
   @Test
   void aPolicyIsOverdueByItsScheduleAndItsVerificationTooOld()
       throws IOException, InterruptedException {
-    try (var station =
-        station(
-            TOLD
+    try (var harness =
+        harness(
+            NOTIFY_TEAM
                 + """
                 policies:
                   - id: nightly
@@ -472,45 +472,45 @@ class AgentMonitoringTest {
               HostFixture.snapshot("a-1", "a-uuid", MonitoringHarness.START, 1),
               SnapshotTags.of(
                   new PolicyRunKey("nightly", MonitoringHarness.START), "a-uuid", new TreeSet<>()));
-      station.hosts.add(HostFixture.host("db1").with(snapshot));
+      harness.hosts.add(HostFixture.host("db1").with(snapshot));
       var task = RecurringHostJob.snapshot("nightly");
-      station.runs.handledUpTo(task, "db1", station.now);
-      ran(station, task, JobRunRecord.Result.DONE);
-      ran(station, RecurringHostJob.verification("nightly"), JobRunRecord.Result.DONE);
-      station.poll();
-      assertThat(station.notifications()).isEmpty();
+      harness.runs.handledUpTo(task, "db1", harness.now);
+      ran(harness, task, JobRunRecord.Result.DONE);
+      ran(harness, RecurringHostJob.verification("nightly"), JobRunRecord.Result.DONE);
+      harness.poll();
+      assertThat(harness.notifications()).isEmpty();
       // The next nightly run fails and is reported as overdue in the afternoon.
-      station.now = Instant.parse("2026-03-03T03:00:00Z");
-      ran(station, task, JobRunRecord.Result.FAILED);
-      station.poll();
-      assertThat(station.notifications())
+      harness.now = Instant.parse("2026-03-03T03:00:00Z");
+      ran(harness, task, JobRunRecord.Result.FAILED);
+      harness.poll();
+      assertThat(harness.notifications())
           .singleElement()
           .asString()
           .doesNotContain("has not succeeded");
-      station.now = Instant.parse("2026-03-03T15:30:00Z");
-      station.poll();
-      assertThat(station.notifications())
+      harness.now = Instant.parse("2026-03-03T15:30:00Z");
+      harness.poll();
+      assertThat(harness.notifications())
           .singleElement()
           .asString()
           .contains("Policy nightly on db1 has not succeeded");
-      station.now = MonitoringHarness.START.plus(Duration.ofDays(10)).plusSeconds(60);
-      station.poll();
-      assertThat(station.notifications().toString())
+      harness.now = MonitoringHarness.START.plus(Duration.ofDays(10)).plusSeconds(60);
+      harness.poll();
+      assertThat(harness.notifications().toString())
           .contains("No snapshot of policy nightly on db1 has been verified for 10 d");
     }
   }
 
   @Test
   void aNewPolicyIsOverdueAndUnverifiedFromItsBeginning() throws IOException, InterruptedException {
-    try (var station =
-        station(
-            TOLD
+    try (var harness =
+        harness(
+            NOTIFY_TEAM
                 + "policies: [{id: p, volumes: [{name: a}], schedule: '@daily', verification: {schedule: '@weekly', maximumAge: 8d}}]\n")) {
-      station.hosts.add(HostFixture.host("db1"));
-      station.runs.handledUpTo(RecurringHostJob.snapshot("p"), "db1", station.now);
-      station.now = station.now.plus(Duration.ofDays(9));
-      station.poll();
-      assertThat(station.notifications().toString())
+      harness.hosts.add(HostFixture.host("db1"));
+      harness.runs.handledUpTo(RecurringHostJob.snapshot("p"), "db1", harness.now);
+      harness.now = harness.now.plus(Duration.ofDays(9));
+      harness.poll();
+      assertThat(harness.notifications().toString())
           .contains(
               "Policy p on db1 has not succeeded",
               "No snapshot of policy p on db1 has been verified for 9 d 0 h");
@@ -519,63 +519,63 @@ class AgentMonitoringTest {
 
   @Test
   void alteredAuditLogAlertsWithinADay() throws IOException, InterruptedException {
-    try (var station = station(TOLD)) {
-      station.hosts.add(HostFixture.host("db1"));
+    try (var harness = harness(NOTIFY_TEAM)) {
+      harness.hosts.add(HostFixture.host("db1"));
       for (var reason : List.of("first", "second")) {
-        station.audit.append(
+        harness.audit.append(
             AuditEntry.of("ann", "local", "volume.trim", AuditResult.DONE, reason));
       }
-      station.poll();
-      assertThat(station.notifications()).isEmpty();
+      harness.poll();
+      assertThat(harness.notifications()).isEmpty();
       var log = directory.resolve("audit.jsonl");
       Files.writeString(log, Files.readString(log).replace("first", "frost"));
-      station.now = station.now.plus(Duration.ofDays(1));
-      station.poll();
-      assertThat(station.notifications().toString()).contains("The audit log is corrupt");
+      harness.now = harness.now.plus(Duration.ofDays(1));
+      harness.poll();
+      assertThat(harness.notifications().toString()).contains("The audit log is corrupt");
     }
   }
 
   @Test
   void aPolicyIsNotMissedForEverWhereItsVolumesWere() throws IOException, InterruptedException {
-    try (var station =
-        station(TOLD + "policies: [{id: p, volumes: [{name: a}], schedule: '@daily'}]\n")) {
-      station.hosts.add(HostFixture.host("db1"));
+    try (var harness =
+        harness(NOTIFY_TEAM + "policies: [{id: p, volumes: [{name: a}], schedule: '@daily'}]\n")) {
+      harness.hosts.add(HostFixture.host("db1"));
       var task = RecurringHostJob.snapshot("p");
-      station.runs.handledUpTo(task, "db1", station.now);
-      ran(station, task, JobRunRecord.Result.DONE);
-      station.runs.selected(task, "db1", 0); // they were moved to the other host
-      station.runs.selected(task, "web1", 1);
-      station.now = MonitoringHarness.START.plus(Duration.ofDays(4));
-      station.poll();
-      assertThat(station.notifications())
+      harness.runs.handledUpTo(task, "db1", harness.now);
+      ran(harness, task, JobRunRecord.Result.DONE);
+      harness.runs.selected(task, "db1", 0); // they were moved to the other host
+      harness.runs.selected(task, "web1", 1);
+      harness.now = MonitoringHarness.START.plus(Duration.ofDays(4));
+      harness.poll();
+      assertThat(harness.notifications())
           .singleElement()
           .asString()
           .contains("Policy p on db1 has not");
-      station.now = MonitoringHarness.START.plus(Duration.ofDays(10));
-      station.polls(60);
-      assertThat(station.notifications().toString())
+      harness.now = MonitoringHarness.START.plus(Duration.ofDays(10));
+      harness.polls(60);
+      assertThat(harness.notifications().toString())
           .contains("resolved", "Policy p on db1 has not");
-      station.now = MonitoringHarness.START.plus(Duration.ofDays(12));
-      station.polls(3);
-      assertThat(station.notifications()).isEmpty();
+      harness.now = MonitoringHarness.START.plus(Duration.ofDays(12));
+      harness.polls(3);
+      assertThat(harness.notifications()).isEmpty();
     }
   }
 
   @Test
   void alertsPersistAfterRestartUntilFirstPoll() throws IOException, InterruptedException {
-    try (var station = station(TOLD)) {
+    try (var harness = harness(NOTIFY_TEAM)) {
       var down = HostFixture.host("db1");
-      station.hosts.add(HostFixture.host("web1"));
-      station.silent.add(down);
-      station.polls(20);
-      assertThat(station.notifications().toString()).contains("Host db1 is not responding");
-      station.restart();
-      station.silent.clear(); // its first poll is slow
-      station.polls(20);
-      assertThat(station.notifications()).isEmpty();
-      station.hosts.add(down);
-      station.polls(20);
-      assertThat(station.notifications().toString())
+      harness.hosts.add(HostFixture.host("web1"));
+      harness.unreachable.add(down);
+      harness.polls(20);
+      assertThat(harness.notifications().toString()).contains("Host db1 is not responding");
+      harness.restart();
+      harness.unreachable.clear(); // its first poll is slow
+      harness.polls(20);
+      assertThat(harness.notifications()).isEmpty();
+      harness.hosts.add(down);
+      harness.polls(20);
+      assertThat(harness.notifications().toString())
           .contains("resolved", "Host db1 is not responding");
     }
   }
@@ -583,32 +583,32 @@ class AgentMonitoringTest {
   /// Otherwise a weekly policy would only be reported ten days later, as overdue.
   @Test
   void failedRunAlertsImmediately() throws IOException, InterruptedException {
-    try (var station =
-        station(TOLD + "policies: [{id: p, volumes: [{name: a}], schedule: '@weekly'}]\n")) {
-      station.hosts.add(HostFixture.host("db1"));
+    try (var harness =
+        harness(NOTIFY_TEAM + "policies: [{id: p, volumes: [{name: a}], schedule: '@weekly'}]\n")) {
+      harness.hosts.add(HostFixture.host("db1"));
       var task = RecurringHostJob.snapshot("p");
-      station.runs.handledUpTo(task, "db1", station.now);
-      station.poll();
-      assertThat(station.notifications()).isEmpty();
-      ran(station, task, JobRunRecord.Result.PARTIAL);
-      station.poll();
-      assertThat(station.notifications())
+      harness.runs.handledUpTo(task, "db1", harness.now);
+      harness.poll();
+      assertThat(harness.notifications()).isEmpty();
+      ran(harness, task, JobRunRecord.Result.PARTIAL);
+      harness.poll();
+      assertThat(harness.notifications())
           .singleElement()
           .asString()
           .contains("Policy p on db1 did not take all of its snapshots")
           .contains("list-audit-log policy:p")
           .doesNotContain("overdue");
-      ran(station, task, JobRunRecord.Result.DONE);
-      station.polls(60);
-      assertThat(station.notifications()).singleElement().asString().contains("resolved");
+      ran(harness, task, JobRunRecord.Result.DONE);
+      harness.polls(60);
+      assertThat(harness.notifications()).singleElement().asString().contains("resolved");
     }
   }
 
   @Test
   void unreadableSnapshotAlerts() throws IOException, InterruptedException {
-    try (var station =
-        station(
-            TOLD
+    try (var harness =
+        harness(
+            NOTIFY_TEAM
                 + """
                 policies:
                   - id: p
@@ -616,36 +616,36 @@ class AgentMonitoringTest {
                     schedule: '@daily'
                     verification: {schedule: '@weekly'}
                 """)) {
-      station.hosts.add(HostFixture.host("db1"));
+      harness.hosts.add(HostFixture.host("db1"));
       var task = RecurringHostJob.verification("p");
-      station.runs.handledUpTo(RecurringHostJob.snapshot("p"), "db1", station.now);
-      ran(station, task, JobRunRecord.Result.INTERRUPTED);
-      station.poll();
-      assertThat(station.notifications()).as("it says nothing of any snapshot").isEmpty();
-      ran(station, task, JobRunRecord.Result.REFUSED);
-      station.poll();
-      assertThat(station.notifications()).as("what is not verifiable is not damaged").isEmpty();
-      ran(station, task, JobRunRecord.Result.FAILED);
-      station.poll();
-      assertThat(station.notifications())
+      harness.runs.handledUpTo(RecurringHostJob.snapshot("p"), "db1", harness.now);
+      ran(harness, task, JobRunRecord.Result.INTERRUPTED);
+      harness.poll();
+      assertThat(harness.notifications()).as("it says nothing of any snapshot").isEmpty();
+      ran(harness, task, JobRunRecord.Result.REFUSED);
+      harness.poll();
+      assertThat(harness.notifications()).as("what is not verifiable is not damaged").isEmpty();
+      ran(harness, task, JobRunRecord.Result.FAILED);
+      harness.poll();
+      assertThat(harness.notifications())
           .singleElement()
           .asString()
           .contains("Snapshots of policy p on db1 failed verification", "critical");
-      ran(station, task, JobRunRecord.Result.INTERRUPTED);
-      station.polls(60);
-      assertThat(station.notifications()).as("and proves none").isEmpty();
-      ran(station, task, JobRunRecord.Result.DONE);
-      station.polls(60);
-      assertThat(station.notifications()).singleElement().asString().contains("resolved");
+      ran(harness, task, JobRunRecord.Result.INTERRUPTED);
+      harness.polls(60);
+      assertThat(harness.notifications()).as("and proves none").isEmpty();
+      ran(harness, task, JobRunRecord.Result.DONE);
+      harness.polls(60);
+      assertThat(harness.notifications()).singleElement().asString().contains("resolved");
     }
   }
 
   /// No other alert would fire, because such a policy has no run that could be overdue.
   @Test
   void policyMatchingNothingAlerts() throws IOException, InterruptedException {
-    try (var station =
-        station(
-            TOLD
+    try (var harness =
+        harness(
+            NOTIFY_TEAM
                 + """
                 policies:
                   - {id: typo, volumes: [{name: hmoe}], schedule: '@daily'}
@@ -653,23 +653,23 @@ class AgentMonitoringTest {
                   - {id: one, volumes: [{name: home}], schedule: '@daily'}
                   - {id: off, enabled: false, volumes: [{name: x}], schedule: '@daily'}
                 """)) {
-      station.hosts.add(HostFixture.host("db1"));
-      station.runs.selected(RecurringHostJob.snapshot("typo"), "db1", 0);
-      station.runs.selected(RecurringHostJob.snapshot("gone"), "db1", 0);
-      station.runs.selected(RecurringHostJob.snapshot("one"), "db1", 1);
-      station.polls(60);
-      assertThat(station.notifications()).isEmpty();
-      station.polls(2);
-      assertThat(station.notifications())
+      harness.hosts.add(HostFixture.host("db1"));
+      harness.runs.selected(RecurringHostJob.snapshot("typo"), "db1", 0);
+      harness.runs.selected(RecurringHostJob.snapshot("gone"), "db1", 0);
+      harness.runs.selected(RecurringHostJob.snapshot("one"), "db1", 1);
+      harness.polls(60);
+      assertThat(harness.notifications()).isEmpty();
+      harness.polls(2);
+      assertThat(harness.notifications())
           .as("web1 was never looked at, and may have what 'typo' means")
           .singleElement()
           .asString()
           .contains("Policy gone matches no volume on any host")
           .contains("show-policy gone");
-      station.runs.selected(RecurringHostJob.snapshot("typo"), "web1", 0);
-      station.runs.selected(RecurringHostJob.snapshot("gone"), "db1", 1);
-      station.polls(70);
-      assertThat(station.notifications().toString())
+      harness.runs.selected(RecurringHostJob.snapshot("typo"), "web1", 0);
+      harness.runs.selected(RecurringHostJob.snapshot("gone"), "db1", 1);
+      harness.polls(70);
+      assertThat(harness.notifications().toString())
           .contains("resolved")
           .contains("Policy typo matches no volume on any host")
           .doesNotContain("Policy one", "Policy off");
@@ -679,9 +679,9 @@ class AgentMonitoringTest {
   /// Each of these would otherwise go unnoticed until it is too late.
   @Test
   void unmanagedObjectsAlert() throws IOException, InterruptedException {
-    try (var station =
-        station(
-            TOLD
+    try (var harness =
+        harness(
+            NOTIFY_TEAM
                 + """
                 growth:
                   - {name: typo, host: db1, pool: vg0/thn, threshold: 80%}
@@ -692,51 +692,51 @@ class AgentMonitoringTest {
       host.with(
           HostFixture.ofPolicy(
               HostFixture.thinSnapshot("old", "home-uuid", MonitoringHarness.START), "no-more"));
-      station.hosts.add(host);
-      station.polls(62);
-      assertThat(station.notifications().toString())
+      harness.hosts.add(host);
+      harness.polls(62);
+      assertThat(harness.notifications().toString())
           .contains("Growth rule typo matches nothing on any host")
           .contains("Removed policy no-more has left 1 snapshots on db1")
           .contains("Metadata of thin pool vg0/thin on db1 is sufficient for only 83")
           .doesNotContain("Growth rule later");
-      station.hosts.clear();
-      station.restart();
-      station.polls(30);
-      assertThat(station.notifications().toString())
+      harness.hosts.clear();
+      harness.restart();
+      harness.polls(30);
+      assertThat(harness.notifications().toString())
           .as("nobody has looked since, so nothing is well")
           .doesNotContain("resolved");
     }
   }
 
   private static void ran(
-      MonitoringHarness station, RecurringHostJob task, JobRunRecord.Result result) {
-    station.runs.add(
-        task, "db1", station.now, new JobRunRecord.End(station.now, result, "the group is full"));
+      MonitoringHarness harness, RecurringHostJob task, JobRunRecord.Result result) {
+    harness.runs.add(
+        task, "db1", harness.now, new JobRunRecord.End(harness.now, result, "the group is full"));
   }
 
   @Test
-  void aPolicySignalsItsLifeOnce() throws IOException, InterruptedException {
+  void policyRunIsPingedOnce() throws IOException, InterruptedException {
     try (var pings = RecordingPingServer.open();
-        var station =
-            station(
+        var harness =
+            harness(
                 "policies: [{id: p, volumes: [{name: a}], schedule: '@daily', ping: '%s'}]\n"
                     .formatted(pings.address()))) {
-      station.poll();
+      harness.poll();
       assertThat(pings.paths).isEmpty();
       var task = RecurringHostJob.snapshot("p");
-      station.runs.handledUpTo(task, "db1", station.now);
-      var begun = station.now;
-      station.runs.begin(task, "db1", begun, begun, begun);
-      station.poll();
+      harness.runs.handledUpTo(task, "db1", harness.now);
+      var begun = harness.now;
+      harness.runs.begin(task, "db1", begun, begun, begun);
+      harness.poll();
       assertThat(pings.paths).containsExactly("/secret/start");
-      station.restart();
-      station.runs.end(
-          station.runs.last(task, "db1").orElseThrow(),
-          new JobRunRecord.End(station.now, JobRunRecord.Result.DONE, "one snapshot"));
-      station.polls(3);
+      harness.restart();
+      harness.runs.end(
+          harness.runs.last(task, "db1").orElseThrow(),
+          new JobRunRecord.End(harness.now, JobRunRecord.Result.DONE, "one snapshot"));
+      harness.polls(3);
       assertThat(pings.paths).containsExactly("/secret/start", "/secret");
-      ran(station, task, JobRunRecord.Result.FAILED);
-      station.polls(2);
+      ran(harness, task, JobRunRecord.Result.FAILED);
+      harness.polls(2);
       assertThat(pings.paths)
           .containsExactly("/secret/start", "/secret", "/secret/start", "/secret/fail");
       assertThat(pings.bodies.getLast()).isEqualTo("db1: the group is full");
@@ -746,17 +746,17 @@ class AgentMonitoringTest {
   @Test
   void theSuccessOfOneHostDoesNotHideThatAnotherFailed() throws IOException, InterruptedException {
     try (var pings = RecordingPingServer.open();
-        var station =
-            station(
+        var harness =
+            harness(
                 "policies: [{id: p, volumes: [{name: a}], schedule: '@daily', ping: '%s'}]\n"
                     .formatted(pings.address()))) {
-      ran(station, RecurringHostJob.snapshot("p"), JobRunRecord.Result.FAILED);
-      station.runs.add(
+      ran(harness, RecurringHostJob.snapshot("p"), JobRunRecord.Result.FAILED);
+      harness.runs.add(
           RecurringHostJob.snapshot("p"),
           "web1",
-          station.now,
-          new JobRunRecord.End(station.now, JobRunRecord.Result.DONE, "one snapshot"));
-      station.poll();
+          harness.now,
+          new JobRunRecord.End(harness.now, JobRunRecord.Result.DONE, "one snapshot"));
+      harness.poll();
       assertThat(pings.paths).endsWith("/secret/fail").doesNotContain("/secret");
       assertThat(pings.bodies.getLast()).isEqualTo("db1: the group is full");
     }
@@ -764,81 +764,81 @@ class AgentMonitoringTest {
 
   @Test
   void undeliverableNotificationIsDroppedAndRecorded() throws IOException, InterruptedException {
-    try (var station = station(TOLD)) {
-      station.programEnds = 3;
+    try (var harness = harness(NOTIFY_TEAM)) {
+      harness.channelExitCode = 3;
       var host = HostFixture.host("db1");
       host.poolUsedBytes = 95 * HostFixture.GIB;
-      station.hosts.add(host);
-      while (failures(station).isEmpty()) {
-        station.poll();
-        station.now = station.now.plus(Duration.ofMinutes(20));
+      harness.hosts.add(host);
+      while (failures(harness).isEmpty()) {
+        harness.poll();
+        harness.now = harness.now.plus(Duration.ofMinutes(20));
       }
-      assertThat(failures(station).getFirst().entry().reason())
+      assertThat(failures(harness).getFirst().entry().reason())
           .contains("was not delivered to team; giving up after attempt 12")
           .contains("/usr/bin/tell exited with status 3: the phone is dead");
-      assertThat(station.test("team").result())
+      assertThat(harness.test("team").result())
           .isEqualTo(NotificationDeliveryAttempt.Result.GIVEN_UP);
 
-      station.programEnds = 0;
-      assertThat(station.test("team").result())
+      harness.channelExitCode = 0;
+      assertThat(harness.test("team").result())
           .isEqualTo(NotificationDeliveryAttempt.Result.DELIVERED);
-      assertThat(station.notifications().getLast()).contains("This is a test of channel team");
+      assertThat(harness.notifications().getLast()).contains("This is a test of channel team");
     }
   }
 
-  private static List<AuditRecord> failures(MonitoringHarness station) {
-    return station.audit.find(AuditQuery.latest(10)).stream()
+  private static List<AuditRecord> failures(MonitoringHarness harness) {
+    return harness.audit.find(AuditQuery.latest(10)).stream()
         .filter(record -> record.entry().verb().equals("message.deliver"))
         .toList();
   }
 
   @Test
   void silenceSuppressesNotification() throws IOException, InterruptedException {
-    try (var station = station(TOLD)) {
+    try (var harness = harness(NOTIFY_TEAM)) {
       var host = HostFixture.host("db1");
       host.poolUsedBytes = 85 * HostFixture.GIB;
-      station.hosts.add(host);
-      AlertStore.view(station.database)
+      harness.hosts.add(host);
+      AlertStore.view(harness.database)
           .add(
               new Silence(
                   "s",
                   List.of(LabelMatcher.parse("object=vg0/thin")),
-                  station.now,
-                  station.now.plusSeconds(3600),
+                  harness.now,
+                  harness.now.plusSeconds(3600),
                   "ann",
                   "known"));
-      station.polls(5);
-      assertThat(station.notifications()).isEmpty();
-      assertThat(AlertStore.view(station.database).removeSilence("s")).isTrue();
-      station.poll();
-      assertThat(station.notifications()).hasSize(1);
+      harness.polls(5);
+      assertThat(harness.notifications()).isEmpty();
+      assertThat(AlertStore.view(harness.database).removeSilence("s")).isTrue();
+      harness.poll();
+      assertThat(harness.notifications()).hasSize(1);
     }
   }
 
   @Test
   void prometheusScrapesCollectedMetrics() throws IOException, InterruptedException {
     var port = freePort();
-    try (var station = station("")) {
-      station.configuration =
+    try (var harness = harness("")) {
+      harness.configuration =
           ConfigurationFixtures.by(
               "hosts: [{name: db1, kind: lvm}]\nmetrics: {port: %d}\n".formatted(port));
-      station.hosts.add(HostFixture.host("db1").with(HostFixture.thin("data")));
-      station.audit.append(
+      harness.hosts.add(HostFixture.host("db1").with(HostFixture.thin("data")));
+      harness.audit.append(
           AuditEntry.of("policy:p", "schedule", "snapshot.create", AuditResult.DONE, "x")
               .withSystem("db1")
               .withCommands(
                   List.of(new ExecutedCommand(List.of("lvcreate"), 0, Duration.ofSeconds(2))),
                   Duration.ofSeconds(2),
                   Optional.empty()));
-      station.poll();
+      harness.poll();
       assertThat(get(port, "GET", "/metrics").body())
           .as("a counter that was never seen at 0 does not rise")
           .contains("lumeo_trim_reclaimed_bytes_total{host=\"db1\"} 0.0");
-      station.audit.append(
+      harness.audit.append(
           AuditEntry.of("trim:weekly", "schedule", "volume.trim", AuditResult.DONE, "as configured")
               .withSystem("db1")
               .withChanges(new TreeMap<>(), new TreeMap<>(Map.of("reclaimedBytes", "1048576"))));
-      station.poll();
+      harness.poll();
       var page = get(port, "GET", "/metrics");
       assertThat(page.statusCode()).isEqualTo(200);
       assertThat(page.body())
@@ -852,13 +852,13 @@ class AgentMonitoringTest {
       assertThat(get(port, "GET", "/health").body()).contains("ok");
       assertThat(get(port, "POST", "/metrics").statusCode()).isEqualTo(405);
       assertThat(get(port, "GET", "/metrics/x").statusCode()).isEqualTo(404);
-      station.configuration = ConfigurationFixtures.by("metrics: {port: 0}\n");
-      station.perform();
+      harness.configuration = ConfigurationFixtures.by("metrics: {port: 0}\n");
+      harness.perform();
       assertThatThrownBy(() -> get(port, "GET", "/health")).isInstanceOf(IOException.class);
       try (var taken = new ServerSocket(port, 1, java.net.InetAddress.getLoopbackAddress())) {
-        station.configuration =
+        harness.configuration =
             ConfigurationFixtures.by("metrics: {port: %d}\n".formatted(taken.getLocalPort()));
-        assertThatThrownBy(() -> station.duty("metrics").perform(station.now))
+        assertThatThrownBy(() -> harness.job("metrics").perform(harness.now))
             .hasMessageContaining("choose another port");
       }
     }

@@ -51,7 +51,7 @@ class BackupSchedulerTest {
   private static final int BLOCK = 64 << 10;
 
   @TempDir Path directory;
-  private AgentFixture place;
+  private AgentFixture fixture;
   private Configuration configuration;
   private InMemoryStorageSystem host;
   private String home;
@@ -63,9 +63,9 @@ class BackupSchedulerTest {
 
   @BeforeEach
   void begin() throws Exception {
-    place = new AgentFixture(directory);
+    fixture = new AgentFixture(directory);
     host =
-        new InMemoryStorageSystem("host", place.time)
+        new InMemoryStorageSystem("host", fixture.time)
             .group("vg0", 100 * GIB)
             .thinPool("vg0", "thin", GIB, GIB);
     home = host.thinVolume("thin", "home", GIB);
@@ -76,14 +76,14 @@ class BackupSchedulerTest {
     var store =
         ObjectStores.open(
             disk.resolve("repository").toString(), _ -> Optional.empty(), RateLimiter.unlimited());
-    repository = ResticRepository.create(store, "secret", place.time, new ScryptCost(2, 2, 1));
-    snapshots = new SnapshotScheduler(place.on(AgentFixture.host(host)));
-    backups = new BackupScheduler(place.on(AgentFixture.host(host)), _ -> Optional.empty());
+    repository = ResticRepository.create(store, "secret", fixture.time, new ScryptCost(2, 2, 1));
+    snapshots = new SnapshotScheduler(fixture.on(AgentFixture.host(host)));
+    backups = new BackupScheduler(fixture.on(AgentFixture.host(host)), _ -> Optional.empty());
   }
 
   @AfterEach
   void end() throws IOException {
-    place.close();
+    fixture.close();
   }
 
   @Test
@@ -96,14 +96,14 @@ class BackupSchedulerTest {
     assertThat(backupTimes()).containsExactly(daysAgo(3), daysAgo(2), daysAgo(1), daysAgo(0));
     assertThat(heldBy(ID)).isEmpty();
     assertThat(heldBy(ID + ".base")).containsExactly(daysAgo(0));
-    assertThat(place.records("backup.create").getLast().entry().reason())
+    assertThat(fixture.records("backup.create").getLast().entry().reason())
         .contains("incremental from");
-    assertThat(place.results("backup.verify")).hasSize(9).containsOnly(AuditResult.DONE);
-    assertThat(place.results("backup.prune")).isNotEmpty().containsOnly(AuditResult.DONE);
+    assertThat(fixture.results("backup.verify")).hasSize(9).containsOnly(AuditResult.DONE);
+    assertThat(fixture.results("backup.prune")).isNotEmpty().containsOnly(AuditResult.DONE);
     assertThat(metric("lumeo_lv_backup_timestamp_seconds")).isEqualTo(daysAgo(0).getEpochSecond());
     assertThat(metric("lumeo_backed_up_to_timestamp_seconds"))
         .isEqualTo(daysAgo(0).getEpochSecond());
-    assertThat(place.problems().all()).isEmpty();
+    assertThat(fixture.problems().all()).isEmpty();
   }
 
   @Test
@@ -183,22 +183,22 @@ class BackupSchedulerTest {
   @Test
   void poolsWithBackupsAreScrubbedWeeklyByDefault() throws Exception {
     configure("0 12 * * *", "");
-    var scrubs = new ScrubScheduler(place.on(AgentFixture.host(host)));
+    var scrubs = new ScrubScheduler(fixture.on(AgentFixture.host(host)));
     assertThat(scrubs.round(host.contents())).isEqualTo(Instant.MAX);
     pass(1, Duration.ofDays(1));
-    assertThat(scrubs.round(host.contents())).isAfter(place.time.instant());
+    assertThat(scrubs.round(host.contents())).isAfter(fixture.time.instant());
     host.corruptShared(home, 0);
     var unmounted = Files.move(disk, directory.resolve("unmounted"));
-    place.time.pass(Duration.ofDays(7));
-    assertThat(scrubs.round(host.contents())).isEqualTo(place.time.instant().plusSeconds(60));
+    fixture.time.pass(Duration.ofDays(7));
+    assertThat(scrubs.round(host.contents())).isEqualTo(fixture.time.instant().plusSeconds(60));
     Files.move(unmounted, disk);
-    place.time.pass(Duration.ofMinutes(1));
+    fixture.time.pass(Duration.ofMinutes(1));
 
     scrubs.round(host.contents());
 
-    assertThat(place.records("pool.scrub").getLast().entry().reason())
+    assertThat(fixture.records("pool.scrub").getLast().entry().reason())
         .contains("2 damaged, 0 repaired");
-    assertThat(scrubs.round(host.contents())).isAfter(place.time.instant());
+    assertThat(scrubs.round(host.contents())).isAfter(fixture.time.instant());
     pass(1, Duration.ofDays(1));
     assertThat(sample("lumeo_backup_failed").because()).contains("its data is damaged");
   }
@@ -209,7 +209,7 @@ class BackupSchedulerTest {
 
     pass(1, Duration.ofDays(1));
 
-    assertThat(place.records("backup.drill").getLast().entry().reason())
+    assertThat(fixture.records("backup.drill").getLast().entry().reason())
         .contains("restored and verified home@");
     assertThat(host.contents().volumes()).hasSize(2);
   }
@@ -218,9 +218,9 @@ class BackupSchedulerTest {
   void aDrillWaitsForTheFirstBackupAndFailsIfThatIsGone() throws Exception {
     configure("0 12 * * *", "drill: {schedule: 0 * * * *}\nverifySchedule: 0 0 1 1 *");
     pass(3, Duration.ofHours(1));
-    assertThat(place.records("backup.drill")).isEmpty();
+    assertThat(fixture.records("backup.drill")).isEmpty();
     pass(22, Duration.ofHours(1));
-    assertThat(place.results("backup.drill")).containsOnly(AuditResult.DONE);
+    assertThat(fixture.results("backup.drill")).containsOnly(AuditResult.DONE);
 
     repository.forget(repository.snapshots().snapshots().stream().map(ResticSnapshot::id).toList());
     pass(1, Duration.ofHours(1));
@@ -234,7 +234,7 @@ class BackupSchedulerTest {
     pass(1, Duration.ofDays(1));
 
     configuration =
-        place.configure("policies: [{id: p, volumes: [{host: host}], schedule: 0 12 * * *}]");
+        fixture.configure("policies: [{id: p, volumes: [{host: host}], schedule: 0 12 * * *}]");
     backups.cleanUp(host.contents());
 
     assertThat(heldBy(ID + ".base")).isEmpty();
@@ -268,7 +268,7 @@ class BackupSchedulerTest {
     Callable<JobRunRecord.Result> run =
         () ->
             ManualPolicyRun.backUp(
-                    place.on(AgentFixture.host(host)),
+                    fixture.on(AgentFixture.host(host)),
                     ResolvedPolicy.of(policy),
                     policy.backups().getFirst(),
                     ProgressMonitor.none(),
@@ -283,7 +283,7 @@ class BackupSchedulerTest {
 
   private void configure(String schedule, String more) throws Exception {
     configuration =
-        place.configure(
+        fixture.configure(
             """
             policies:
               - id: p
@@ -303,17 +303,17 @@ class BackupSchedulerTest {
 
   private void pass(int steps, Duration step) throws Exception {
     for (int i = 0; i < steps; i++) {
-      place.time.pass(step);
+      fixture.time.pass(step);
       host.overwrite(home, new VolumeRange(written++ * BLOCK, BLOCK));
       snapshots.round(configuration.policies().stream().map(ResolvedPolicy::of).toList());
-      while (!backups.round(disk + "/repository", host.contents()).isAfter(place.time.instant())) {
-        assertThat(place.records()).hasSizeLessThan(10_000);
+      while (!backups.round(disk + "/repository", host.contents()).isAfter(fixture.time.instant())) {
+        assertThat(fixture.records()).hasSizeLessThan(10_000);
       }
     }
   }
 
   private Instant daysAgo(int days) {
-    return place.time.instant().minus(Duration.ofDays(days));
+    return fixture.time.instant().minus(Duration.ofDays(days));
   }
 
   private List<Instant> backupTimes() throws StorageSystemException {
@@ -332,10 +332,10 @@ class BackupSchedulerTest {
   }
 
   private MetricSample sample(String name) {
-    var now = place.time.instant();
+    var now = fixture.time.instant();
     return Stream.concat(
-            new PolicyMetrics(place.runs(), configuration.policies())
-                .of("host", host.contents(), place.problems().of("host"), now).stream(),
+            new PolicyMetrics(fixture.runs(), configuration.policies())
+                .of("host", host.contents(), fixture.problems().of("host"), now).stream(),
             StorageMetrics.of(host.contents(), List.of(), now).stream())
         .filter(sample -> sample.metric().equals(name))
         .findFirst()

@@ -73,7 +73,7 @@ class FillingVolumesTest {
     for (var minute = 15; minute >= 0; minute -= 5) {
       var used = (long) ((8 - gibPerMinute * minute) * HostFixture.GIB);
       var store = (long) ((1 - gibPerMinute * minute / 8) * HostFixture.GIB);
-      monitors.onPoll(host(used, store).seen(NOW.minus(Duration.ofMinutes(minute))));
+      monitors.onPoll(host(used, store).successfulPoll(NOW.minus(Duration.ofMinutes(minute))));
     }
   }
 
@@ -140,7 +140,7 @@ class FillingVolumesTest {
   void aStoreThatOverflowsWithinTheHourPages() {
     for (var second = 600; second >= 0; second -= 15) {
       var store = HostFixture.GIB - second * (HostFixture.GIB / 1200);
-      monitors.onPoll(host(HostFixture.GIB, store).seen(NOW.minusSeconds(second)));
+      monitors.onPoll(host(HostFixture.GIB, store).successfulPoll(NOW.minusSeconds(second)));
     }
     assertThat(alerts(host(HostFixture.GIB, HostFixture.GIB), Map.of(), ""))
         .containsExactly("SnapshotStoreFillingFast critical");

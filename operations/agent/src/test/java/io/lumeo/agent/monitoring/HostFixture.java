@@ -224,16 +224,16 @@ public final class HostFixture {
   }
 
   /// Returns a successful poll of the current state.
-  public PollResult.Success seen(Instant at) {
-    return seen(at, List.of());
+  public PollResult.Success successfulPoll(Instant at) {
+    return successfulPoll(at, List.of());
   }
 
-  PollResult.Success seen(Instant at, List<UsageSample> usage) {
+  PollResult.Success successfulPoll(Instant at, List<UsageSample> usage) {
     return new PollResult.Success(setup(), at, inventory(at), usage, Duration.ofMillis(40));
   }
 
   /// Returns a poll that failed to reach the host.
-  PollResult.Failure missed(Instant at, @Nullable Inventory last) {
+  PollResult.Failure failedPoll(Instant at, @Nullable Inventory last) {
     return new PollResult.Failure(setup(), at, name + " does not answer", last);
   }
 

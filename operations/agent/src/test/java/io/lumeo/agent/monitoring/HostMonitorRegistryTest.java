@@ -60,8 +60,8 @@ class HostMonitorRegistryTest {
             .with(HostFixture.thin("data"))
             .with(HostFixture.mounted("home", 3 * HostFixture.GIB))
             .with(HostFixture.snapshot("home-snap", "home-uuid", START, 1 << 20));
-    monitors.onPoll(host.seen(START));
-    monitors.onPoll(host.seen(START.plusSeconds(60)));
+    monitors.onPoll(host.successfulPoll(START));
+    monitors.onPoll(host.successfulPoll(START.plusSeconds(60)));
     assertThat(last(HostFixture.POOL, SeriesMetric.DATA_USED)).isEqualTo(50.0 * HostFixture.GIB);
     assertThat(last(HostFixture.POOL, SeriesMetric.DATA_SIZE)).isEqualTo(100.0 * HostFixture.GIB);
     assertThat(last(HostFixture.POOL, SeriesMetric.METADATA_SIZE)).isEqualTo(1.0 * HostFixture.GIB);
@@ -86,7 +86,7 @@ class HostMonitorRegistryTest {
                 new SpaceUsage(10, 10),
                 null,
                 new HealthStatus(HealthStatus.State.INVALID, "it overflowed")));
-    monitors.onPoll(host.seen(START, fresher));
+    monitors.onPoll(host.successfulPoll(START, fresher));
     samples.flush();
     assertThat(last(HostFixture.POOL, SeriesMetric.DATA_USED)).isEqualTo(60.0 * HostFixture.GIB);
     assertThat(last(HostFixture.POOL, SeriesMetric.METADATA_USED)).isEqualTo(7);
@@ -99,10 +99,10 @@ class HostMonitorRegistryTest {
   void ratesAreMeasuredBetweenTwoReadingsOfTheKernelsCounters() {
     var host = HostFixture.host("db1").with(HostFixture.thin("data"));
     counters.put("data-uuid", new DiskCounters(100, 800, 50, 0, 0, 0, 0, 100, 100));
-    monitors.onPoll(host.seen(START));
+    monitors.onPoll(host.successfulPoll(START));
     assertThat(monitors.status("db1").orElseThrow().loads()).isEmpty();
     counters.put("data-uuid", new DiskCounters(250, 2000, 350, 0, 0, 0, 0, 400, 900));
-    monitors.onPoll(host.seen(START.plusSeconds(15)));
+    monitors.onPoll(host.successfulPoll(START.plusSeconds(15)));
     samples.flush();
     assertThat(last("data-uuid", SeriesMetric.READ_IOPS)).isEqualTo(10);
     assertThat(last("data-uuid", SeriesMetric.WRITE_IOPS)).isEqualTo(0);
@@ -119,16 +119,16 @@ class HostMonitorRegistryTest {
   void countersThatCannotBeReadCostNothingElse() {
     var host = HostFixture.host("db1").with(HostFixture.thin("data"));
     counters.put("data-uuid", new DiskCounters(1, 1, 1, 1, 1, 1, 0, 1, 1));
-    monitors.onPoll(host.seen(START));
+    monitors.onPoll(host.successfulPoll(START));
     mute = "cat hangs";
-    monitors.onPoll(host.seen(START.plusSeconds(15)));
+    monitors.onPoll(host.successfulPoll(START.plusSeconds(15)));
     samples.flush();
     var known = monitors.status("db1").orElseThrow();
     assertThat(known.problem()).isEqualTo("cat hangs");
     assertThat(known.loads()).isEmpty();
     assertThat(last(HostFixture.POOL, SeriesMetric.DATA_USED)).isEqualTo(50.0 * HostFixture.GIB);
     mute = "";
-    monitors.onPoll(host.seen(START.plusSeconds(30)));
+    monitors.onPoll(host.successfulPoll(START.plusSeconds(30)));
     assertThat(monitors.status("db1").orElseThrow().problem()).isEmpty();
     assertThat(monitors.status("db1").orElseThrow().loads())
         .as("the reading before the failure is too old to compare with")
@@ -138,8 +138,8 @@ class HostMonitorRegistryTest {
   @Test
   void unreachableHostKeepsLastKnownState() {
     var host = HostFixture.host("db1");
-    monitors.onPoll(host.seen(START));
-    monitors.onPoll(host.missed(START.plusSeconds(60), null));
+    monitors.onPoll(host.successfulPoll(START));
+    monitors.onPoll(host.failedPoll(START.plusSeconds(60), null));
     var known = monitors.status("db1").orElseThrow();
     assertThat(known.isReachable()).isFalse();
     assertThat(known.inventory()).isEqualTo(host.inventory(START));
@@ -151,7 +151,7 @@ class HostMonitorRegistryTest {
                 START.plusSeconds(3600),
                 SampleResolution.MINUTE))
         .hasSize(1);
-    monitors.onPoll(HostFixture.host("web1").missed(START, null));
+    monitors.onPoll(HostFixture.host("web1").failedPoll(START, null));
     assertThat(monitors.status("web1").orElseThrow().inventory()).isNull();
     assertThat(monitors.status("web1").orElseThrow().burns()).isEmpty();
   }
@@ -162,7 +162,7 @@ class HostMonitorRegistryTest {
     for (var minute = 0; minute < 60; minute++) {
       counters.put("data-uuid", new DiskCounters(minute, 1, 1, 1, 1, 1, 0, 1, 1));
       host.poolUsedBytes += HostFixture.GIB / 4;
-      monitors.onPoll(host.seen(START.plusSeconds(minute * 60L)));
+      monitors.onPoll(host.successfulPoll(START.plusSeconds(minute * 60L)));
     }
     var known = monitors.status("db1").orElseThrow();
     assertThat(known.loads().get("data-uuid")).hasSize(12);
@@ -178,8 +178,8 @@ class HostMonitorRegistryTest {
   @Test
   void backwardClockJumpDiscardsFutureData() {
     var host = HostFixture.host("db1");
-    monitors.onPoll(host.seen(START.plus(Duration.ofDays(400))));
-    monitors.onPoll(host.seen(START));
+    monitors.onPoll(host.successfulPoll(START.plus(Duration.ofDays(400))));
+    monitors.onPoll(host.successfulPoll(START));
     assertThat(
             monitors
                 .status("db1")
@@ -191,8 +191,8 @@ class HostMonitorRegistryTest {
 
   @Test
   void aHostThatIsNotConfiguredAnyMoreIsForgotten() {
-    monitors.onPoll(HostFixture.host("db1").seen(START));
-    monitors.onPoll(HostFixture.host("old").seen(START));
+    monitors.onPoll(HostFixture.host("db1").successfulPoll(START));
+    monitors.onPoll(HostFixture.host("old").successfulPoll(START));
     assertThat(monitors.status()).extracting(HostStatus::host).containsExactly("db1", "old");
     monitors.retain(ConfigurationFixtures.with(""));
     assertThat(monitors.status()).extracting(HostStatus::host).containsExactly("db1");

@@ -47,25 +47,25 @@ final class MonitoringHarness implements AutoCloseable {
   Instant now = START;
   Configuration configuration;
   final List<HostFixture> hosts = new ArrayList<>();
-  final List<HostFixture> silent = new ArrayList<>();
+  final List<HostFixture> unreachable = new ArrayList<>();
   final List<String> notifications = new ArrayList<>();
   final Map<String, DiskCounters> counters = new HashMap<>();
-  int programEnds;
+  int channelExitCode;
   JobRunHistory runs;
   ProblemStore problems;
   AuditLog audit;
-  AgentMonitoring watch;
+  AgentMonitoring monitoring;
   StateDatabase database;
   private final Path directory;
-  private final StateDatabaseLocation place;
+  private final StateDatabaseLocation location;
 
   MonitoringHarness(Path directory, String yaml) throws IOException {
     this(directory, new SqliteFile(directory.resolve("state.db")), yaml);
   }
 
-  MonitoringHarness(Path directory, StateDatabaseLocation place, String yaml) throws IOException {
+  MonitoringHarness(Path directory, StateDatabaseLocation location, String yaml) throws IOException {
     this.directory = directory;
-    this.place = place;
+    this.location = location;
     this.configuration = configured(yaml);
     open();
   }
@@ -77,7 +77,7 @@ final class MonitoringHarness implements AutoCloseable {
   }
 
   private void open() throws IOException {
-    database = StateDatabase.open(place);
+    database = StateDatabase.open(location);
     audit =
         AuditLog.open(
             new AuditLogLocation(directory.resolve("audit.jsonl"), Optional.empty(), 1 << 20),
@@ -88,7 +88,7 @@ final class MonitoringHarness implements AutoCloseable {
     runs = JobRunHistory.open(database);
     problems = ProblemStore.open(database);
     var recorder = ChangeRecorder.open(audit, database);
-    watch =
+    monitoring =
         new AgentMonitoring(
             new AgentState(
                 database,
@@ -102,19 +102,19 @@ final class MonitoringHarness implements AutoCloseable {
                 () -> configuration),
             new AgentMonitoring.Environment(
                 (host, inventoryAt) -> Map.copyOf(counters),
-                ScriptedCommandRunner.answering(this::tell),
+                ScriptedCommandRunner.answering(this::deliver),
                 ZoneOffset.UTC,
                 "1.2.3"));
   }
 
-  private CommandResult tell(HostCommand command) {
+  private CommandResult deliver(HostCommand command) {
     var input = command.input();
-    if (input != null && programEnds == 0) {
+    if (input != null && channelExitCode == 0) {
       notifications.add(StandardCharsets.UTF_8.decode(input.duplicate()).toString());
     }
-    return programEnds == 0
+    return channelExitCode == 0
         ? ScriptedCommandRunner.success("")
-        : ScriptedCommandRunner.failure(programEnds, "the phone is dead");
+        : ScriptedCommandRunner.failure(channelExitCode, "the phone is dead");
   }
 
   private final class Clock implements TimeSource {
@@ -130,7 +130,7 @@ final class MonitoringHarness implements AutoCloseable {
 
     @Override
     public Wakeup newWakeup() {
-      throw new AssertionError("whoever watches waits for nobody");
+      throw new AssertionError("monitoring must not wait");
     }
   }
 
@@ -143,10 +143,10 @@ final class MonitoringHarness implements AutoCloseable {
   /// Polls every host, runs the due jobs and advances the clock by one poll interval.
   void poll() throws IOException, InterruptedException {
     for (var host : hosts) {
-      watch.onPoll(host.seen(now));
+      monitoring.onPoll(host.successfulPoll(now));
     }
-    for (var host : silent) {
-      watch.onPoll(host.missed(now, host.inventory(START)));
+    for (var host : unreachable) {
+      monitoring.onPoll(host.failedPoll(now, host.inventory(START)));
     }
     perform();
     now = now.plus(POLL);
@@ -159,8 +159,8 @@ final class MonitoringHarness implements AutoCloseable {
   }
 
   void perform() throws IOException, InterruptedException {
-    for (var duty : watch.jobs()) {
-      duty.perform(now);
+    for (var job : monitoring.jobs()) {
+      job.perform(now);
     }
   }
 
@@ -171,12 +171,12 @@ final class MonitoringHarness implements AutoCloseable {
     return OnDemandMonitoring.test(
         channel.orElseThrow(),
         new SecretReader(_ -> Optional.empty()),
-        ScriptedCommandRunner.answering(this::tell),
+        ScriptedCommandRunner.answering(this::deliver),
         () -> now);
   }
 
-  PeriodicJob duty(String name) {
-    return watch.jobs().stream().filter(duty -> duty.name().equals(name)).findFirst().orElseThrow();
+  PeriodicJob job(String name) {
+    return monitoring.jobs().stream().filter(job -> job.name().equals(name)).findFirst().orElseThrow();
   }
 
   /// Returns the notifications sent since the last call.
@@ -188,7 +188,7 @@ final class MonitoringHarness implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    watch.close();
+    monitoring.close();
     audit.close();
     database.close();
   }

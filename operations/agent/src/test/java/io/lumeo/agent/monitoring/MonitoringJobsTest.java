@@ -76,7 +76,7 @@ class MonitoringJobsTest {
                 8,
                 60_000L * look,
                 480_000L * look));
-        monitors.onPoll(host.seen(NOW.plusSeconds(60L * look)));
+        monitors.onPoll(host.successfulPoll(NOW.plusSeconds(60L * look)));
       }
       var baselines = new IopsBaselineJob(monitors, samples, ZoneOffset.UTC);
       var now = NOW.plusSeconds(480);

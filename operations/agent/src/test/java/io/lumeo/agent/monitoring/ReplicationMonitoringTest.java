@@ -37,14 +37,14 @@ class ReplicationMonitoringTest {
 
   @TempDir Path directory;
 
-  private AgentFixture place;
+  private AgentFixture fixture;
   private Configuration configuration;
 
   @BeforeEach
   void begin() throws IOException {
-    place = new AgentFixture(directory);
+    fixture = new AgentFixture(directory);
     configuration =
-        place.configure(
+        fixture.configure(
             """
               - {name: backup, kind: lvm, ssh: backup}
             policies:
@@ -57,18 +57,18 @@ class ReplicationMonitoringTest {
                     maximumAge: 3d
                     verification: {schedule: "@weekly", maximumAge: 9d}
             """);
-    place.runs().handledUpTo(RecurringHostJob.snapshot("p"), "host", START);
+    fixture.runs().handledUpTo(RecurringHostJob.snapshot("p"), "host", START);
   }
 
   @AfterEach
   void end() throws IOException {
-    place.close();
+    fixture.close();
   }
 
   private @Nullable Double value(
       String name, Map<String, String> labels, String host, @Nullable Inventory inventory) {
-    return new PolicyMetrics(place.runs(), configuration.policies())
-        .of(host, inventory, place.problems().of(host), NOW).stream()
+    return new PolicyMetrics(fixture.runs(), configuration.policies())
+        .of(host, inventory, fixture.problems().of(host), NOW).stream()
             .filter(seen -> seen.metric().equals(name) && seen.labels().equals(labels))
             .map(MetricSample::value)
             .findFirst()
@@ -83,14 +83,14 @@ class ReplicationMonitoringTest {
   void theAgeOfTheNewestCopyIsMeasuredFromWhenCopyingBegan() {
     assertThat(upTo()).as("nobody has looked yet").isNull();
     var task = RecurringHostJob.copy(ID);
-    place.runs().handledUpTo(task, "host", START);
-    place.runs().markHandled(task, "host", Instant.EPOCH, List.of());
+    fixture.runs().handledUpTo(task, "host", START);
+    fixture.runs().markHandled(task, "host", Instant.EPOCH, List.of());
     assertThat(upTo()).isEqualTo(START.getEpochSecond());
     var copied = START.plus(Duration.ofDays(1));
-    place.runs().markHandled(task, "host", copied, List.of());
+    fixture.runs().markHandled(task, "host", copied, List.of());
     assertThat(upTo()).isEqualTo(copied.getEpochSecond());
     assertThat(value("lumeo_copy_failed", ROUTE, "host", null)).isZero();
-    place.problems().report("host", ProblemCode.COPY_FAILED, ID, "the line is cut", NOW);
+    fixture.problems().report("host", ProblemCode.COPY_FAILED, ID, "the line is cut", NOW);
     assertThat(value("lumeo_copy_failed", ROUTE, "host", null)).isOne();
   }
 
@@ -108,7 +108,7 @@ class ReplicationMonitoringTest {
   @Test
   void whereTheyAreCopiesAreWatchedAsSnapshotsAre() throws StorageSystemException {
     var backup =
-        new InMemoryStorageSystem("backup", place.time)
+        new InMemoryStorageSystem("backup", fixture.time)
             .group("vg1", 100 * GIB)
             .thinPool("vg1", "copies", 50 * GIB, GIB);
     var labels = Map.of("host", "backup", "policy", ID);

@@ -12,14 +12,14 @@ import java.util.Optional;
 /// Runs the report scheduler tests with the state in PostgreSQL.
 @Nightly
 class ReportSchedulerInPostgresIT extends ReportSchedulerTest {
-  private final StateDatabaseLocation place =
+  private final StateDatabaseLocation location =
       new PostgresDatabase(
           PostgresAddress.parse(PostgresServer.shared().newDatabase()),
           () -> Optional.of(PostgresServer.PASSWORD),
           Path.of("none"));
 
   @Override
-  MonitoringHarness station(String yaml) throws IOException {
-    return new MonitoringHarness(directory, place, yaml);
+  MonitoringHarness harness(String yaml) throws IOException {
+    return new MonitoringHarness(directory, location, yaml);
   }
 }

@@ -43,7 +43,7 @@ class ReportSchedulerTest {
 
   @TempDir Path directory;
 
-  MonitoringHarness station(String yaml) throws IOException {
+  MonitoringHarness harness(String yaml) throws IOException {
     return new MonitoringHarness(directory, yaml);
   }
 
@@ -51,38 +51,38 @@ class ReportSchedulerTest {
   @Test
   void reportIsGeneratedOnceOnScheduleAndCoversEveryHost()
       throws IOException, InterruptedException {
-    try (var station = station(MonitoringHarness.CHANNEL + WEEKLY)) {
-      station.hosts.add(HostFixture.host("db1").with(HostFixture.thin("data")));
-      station.poll();
+    try (var harness = harness(MonitoringHarness.CHANNEL + WEEKLY)) {
+      harness.hosts.add(HostFixture.host("db1").with(HostFixture.thin("data")));
+      harness.poll();
       assertThat(reports()).isEmpty();
-      station.now = Instant.parse("2026-03-02T07:00:00Z");
-      station.poll();
+      harness.now = Instant.parse("2026-03-02T07:00:00Z");
+      harness.poll();
       assertThat(reports())
           .extracting(file -> String.valueOf(file.getFileName()))
           .containsExactly("report-weekly-20260302T070000Z.html");
       assertThat(Files.readString(reports().getFirst()))
           .contains("db1", "vg0/thin", "vg0/thin/data")
           .contains("web1", "The host has never responded.");
-      assertThat(station.notifications())
+      assertThat(harness.notifications())
           .singleElement()
           .asString()
           .contains("Storage: weekly: no action required")
           .contains("report-weekly-20260302T070000Z.html");
-      station.restart();
-      station.polls(3);
+      harness.restart();
+      harness.polls(3);
       assertThat(reports()).hasSize(1);
-      assertThat(station.notifications()).isEmpty();
+      assertThat(harness.notifications()).isEmpty();
     }
   }
 
   /// The agent was down on Monday and catches up once.
   @Test
   void missedReportIsCaughtUp() throws IOException, InterruptedException {
-    try (var station = station(MonitoringHarness.CHANNEL + WEEKLY)) {
-      station.poll();
-      station.now = Instant.parse("2026-03-18T00:00:00Z");
-      station.restart();
-      station.polls(3);
+    try (var harness = harness(MonitoringHarness.CHANNEL + WEEKLY)) {
+      harness.poll();
+      harness.now = Instant.parse("2026-03-18T00:00:00Z");
+      harness.restart();
+      harness.polls(3);
       assertThat(reports())
           .extracting(file -> String.valueOf(file.getFileName()))
           .containsExactly("report-weekly-20260316T070000Z.html");
@@ -93,8 +93,8 @@ class ReportSchedulerTest {
   void aReportGoesByMailInBothForms() throws Exception {
     var server = new GreenMail(new ServerSetup(0, "127.0.0.1", ServerSetup.PROTOCOL_SMTP));
     server.start();
-    try (var station =
-        station(
+    try (var harness =
+        harness(
             """
             channels:
               - name: team
@@ -108,10 +108,10 @@ class ReportSchedulerTest {
               - {name: daily, schedule: '@daily', format: markdown, channels: [team]}
             """
                 .formatted(server.getSmtp().getPort()))) {
-      station.hosts.add(HostFixture.host("db1"));
-      station.poll();
-      station.now = Instant.parse("2026-03-03T00:00:00Z");
-      station.poll();
+      harness.hosts.add(HostFixture.host("db1"));
+      harness.poll();
+      harness.now = Instant.parse("2026-03-03T00:00:00Z");
+      harness.poll();
       var letter = server.getReceivedMessages()[0];
       assertThat(letter.getSubject()).isEqualTo("Storage: daily: no action required");
       assertThat(GreenMailUtil.getBody(letter)).contains("text/plain", "text/html", "vg0/thin");
@@ -123,51 +123,51 @@ class ReportSchedulerTest {
 
   @Test
   void failedDeliveryIsRetriedThenDropped() throws IOException, InterruptedException {
-    try (var station = station(MonitoringHarness.CHANNEL + WEEKLY + "alerts: {channels: []}\n")) {
-      station.poll();
-      station.programEnds = 1;
-      station.now = Instant.parse("2026-03-02T07:00:00Z");
-      station.poll();
-      station.programEnds = 0;
-      station.poll();
-      assertThat(station.notifications()).as("delivered at the second attempt").hasSize(1);
+    try (var harness = harness(MonitoringHarness.CHANNEL + WEEKLY + "alerts: {channels: []}\n")) {
+      harness.poll();
+      harness.channelExitCode = 1;
+      harness.now = Instant.parse("2026-03-02T07:00:00Z");
+      harness.poll();
+      harness.channelExitCode = 0;
+      harness.poll();
+      assertThat(harness.notifications()).as("delivered at the second attempt").hasSize(1);
 
-      station.programEnds = 1;
-      station.now = Instant.parse("2026-03-09T07:00:00Z");
-      station.poll();
-      station.configuration = station.configured("");
-      station.now = station.now.plusSeconds(60);
-      station.poll();
-      assertThat(station.audit.find(AuditQuery.latest(1)).getFirst().entry().reason())
+      harness.channelExitCode = 1;
+      harness.now = Instant.parse("2026-03-09T07:00:00Z");
+      harness.poll();
+      harness.configuration = harness.configured("");
+      harness.now = harness.now.plusSeconds(60);
+      harness.poll();
+      assertThat(harness.audit.find(AuditQuery.latest(1)).getFirst().entry().reason())
           .contains("the channel no longer exists");
     }
   }
 
   @Test
   void undeliveredReportExpiresAfterADay() throws IOException, InterruptedException {
-    try (var station = station(MonitoringHarness.CHANNEL + WEEKLY)) {
-      station.poll();
-      station.programEnds = 1;
-      station.now = Instant.parse("2026-03-02T07:00:00Z");
-      station.poll();
-      station.now = station.now.plus(Duration.ofDays(2));
-      station.poll();
-      assertThat(station.audit.find(AuditQuery.latest(1)).getFirst().entry().reason())
+    try (var harness = harness(MonitoringHarness.CHANNEL + WEEKLY)) {
+      harness.poll();
+      harness.channelExitCode = 1;
+      harness.now = Instant.parse("2026-03-02T07:00:00Z");
+      harness.poll();
+      harness.now = harness.now.plus(Duration.ofDays(2));
+      harness.poll();
+      assertThat(harness.audit.find(AuditQuery.latest(1)).getFirst().entry().reason())
           .contains("expired after one day");
     }
   }
 
   @Test
   void onlyTheNewestReportsAreKept() throws IOException, InterruptedException {
-    try (var station = station("reports: [{name: hourly, schedule: '@hourly', hosts: [db1]}]\n")) {
+    try (var harness = harness("reports: [{name: hourly, schedule: '@hourly', hosts: [db1]}]\n")) {
       for (var hour = 0; hour < 104; hour++) {
-        station.perform();
-        station.now = station.now.plus(Duration.ofHours(1));
+        harness.perform();
+        harness.now = harness.now.plus(Duration.ofHours(1));
       }
       assertThat(reports()).hasSize(100);
       for (var asked = 0; asked < 102; asked++) {
-        station.now = station.now.plusSeconds(1);
-        station.watch.generateReport(Optional.empty(), Duration.ofDays(7), station.now);
+        harness.now = harness.now.plusSeconds(1);
+        harness.monitoring.generateReport(Optional.empty(), Duration.ofDays(7), harness.now);
       }
       assertThat(reports()).as("those that somebody asked for too").hasSize(200);
     }
@@ -177,8 +177,8 @@ class ReportSchedulerTest {
   /// sections.
   @Test
   void reportContainsConfiguredContent() throws IOException, InterruptedException {
-    try (var station =
-        station(
+    try (var harness =
+        harness(
             """
             policies:
               - {id: p, title: The databases, volumes: [{name: a}], schedule: '@daily'}
@@ -189,32 +189,32 @@ class ReportSchedulerTest {
             """)) {
       var host = HostFixture.host("db1").with(HostFixture.thin("data"));
       host.with(HostFixture.thick("old"))
-          .with(HostFixture.snapshot("old-1", "old-uuid", station.now, 1));
+          .with(HostFixture.snapshot("old-1", "old-uuid", harness.now, 1));
       host.poolUsedBytes = 95 * HostFixture.GIB;
-      station.hosts.add(host);
-      station.runs.handledUpTo(RecurringHostJob.snapshot("p"), "db1", station.now);
-      station.runs.add(
+      harness.hosts.add(host);
+      harness.runs.handledUpTo(RecurringHostJob.snapshot("p"), "db1", harness.now);
+      harness.runs.add(
           RecurringHostJob.snapshot("p"),
           "db1",
-          station.now,
-          new JobRunRecord.End(station.now, JobRunRecord.Result.FAILED, ""));
-      station.problems.report(
-          "db1", ProblemCode.SNAPSHOT_RUN_FAILED, "p", "the group is full", station.now);
-      done(station, "begin.snapshot.create", "db1", "one of many");
-      done(station, "snapshot.create", "db1", "as configured");
-      done(station, "configuration.apply", "", "somebody wanted it");
-      trimmed(station, "db1", 3 * HostFixture.GIB);
+          harness.now,
+          new JobRunRecord.End(harness.now, JobRunRecord.Result.FAILED, ""));
+      harness.problems.report(
+          "db1", ProblemCode.SNAPSHOT_RUN_FAILED, "p", "the group is full", harness.now);
+      done(harness, "begin.snapshot.create", "db1", "one of many");
+      done(harness, "snapshot.create", "db1", "as configured");
+      done(harness, "configuration.apply", "", "somebody wanted it");
+      trimmed(harness, "db1", 3 * HostFixture.GIB);
       for (var poll = 0; poll < 40; poll++) {
-        station.counters.put(
+        harness.counters.put(
             "data-uuid",
             new DiskCounters(100L * poll, 1, 3000L * poll, 0, 0, 0, 0, 1, 3000L * poll));
-        station.poll();
+        harness.poll();
       }
-      measured(station);
-      var now = station.now;
-      List<PollResult> looks = List.of(host.seen(now), HostFixture.host("web1").missed(now, null));
-      var demand = new OnDemandMonitoring(station.configuration, station.database, looks);
-      var all = demand.report(settings(station, "all"), Duration.ofDays(1), now);
+      measured(harness);
+      var now = harness.now;
+      List<PollResult> looks = List.of(host.successfulPoll(now), HostFixture.host("web1").failedPoll(now, null));
+      var demand = new OnDemandMonitoring(harness.configuration, harness.database, looks);
+      var all = demand.report(settings(harness, "all"), Duration.ofDays(1), now);
       assertThat(all.hosts()).extracting(one -> one.name()).containsExactly("db1", "web1");
       assertThat(MarkdownReportRenderer.render(all))
           .contains("Data of thin pool vg0/thin on db1 is 95 % full")
@@ -229,11 +229,11 @@ class ReportSchedulerTest {
           .contains("vg0/old has 1 classic snapshot: random first writes run at 40.6 %")
           .doesNotContain("one of many");
       assertThat(HtmlReportRenderer.render(all)).contains("vg0/thin/data");
-      var made = station.watch.report(settings(station, "all"), now.minus(Duration.ofDays(1)), now);
+      var made = harness.monitoring.report(settings(harness, "all"), now.minus(Duration.ofDays(1)), now);
       assertThat(MarkdownReportRenderer.render(made))
           .as("the agent itself knows how fast volumes were")
           .contains("vg0/data: latency was at least 30 ms for 5 minutes");
-      var shorter = demand.report(settings(station, "short"), Duration.ofDays(1), now);
+      var shorter = demand.report(settings(harness, "short"), Duration.ofDays(1), now);
       assertThat(shorter.hosts()).hasSize(1);
       assertThat(shorter.hosts().getFirst().volumes()).isEmpty();
       assertThat(shorter.problems()).isEmpty();
@@ -251,17 +251,17 @@ class ReportSchedulerTest {
 
   @Test
   void trashedSnapshotIsNotCountedAsRetained() throws IOException {
-    try (var station = station("policies: [{id: p, volumes: [{name: a}], schedule: '@daily'}]\n")) {
-      station.runs.handledUpTo(RecurringHostJob.snapshot("p"), "db1", station.now);
+    try (var harness = harness("policies: [{id: p, volumes: [{name: a}], schedule: '@daily'}]\n")) {
+      harness.runs.handledUpTo(RecurringHostJob.snapshot("p"), "db1", harness.now);
       var inventory =
           HostFixture.host("db1")
               .with(HostFixture.ofPolicy(HostFixture.thin("a-1"), "p"))
               .with(HostFixture.ofPolicy(HostFixture.thin("a-2"), "p", "lumeo.trash=a-2"))
               .with(HostFixture.ofPolicy(HostFixture.thin("a-3"), "other"))
-              .inventory(station.now);
+              .inventory(harness.now);
       assertThat(
-              new PolicyMetrics(station.runs, station.configuration.policies())
-                  .of("db1", inventory, List.of(), station.now))
+              new PolicyMetrics(harness.runs, harness.configuration.policies())
+                  .of("db1", inventory, List.of(), harness.now))
           .contains(
               MetricSample.of("lumeo_policy_snapshots", Map.of("host", "db1", "policy", "p"), 1.0));
     }
@@ -269,8 +269,8 @@ class ReportSchedulerTest {
 
   @Test
   void everySnapshotHasItsReasonInTheReport() throws Exception {
-    try (var station =
-        station(
+    try (var harness =
+        harness(
             """
             policies:
               - id: p
@@ -288,12 +288,12 @@ class ReportSchedulerTest {
                 HostFixture.snapshot("a-" + age, "a-uuid", at, 1),
                 SnapshotTags.of(new PolicyRunKey("p", at), "a-uuid", new TreeSet<>())));
       }
-      station.hosts.add(host);
-      station.runs.handledUpTo(RecurringHostJob.snapshot("p"), "db1", station.now);
-      station.poll();
+      harness.hosts.add(host);
+      harness.runs.handledUpTo(RecurringHostJob.snapshot("p"), "db1", harness.now);
+      harness.poll();
       var report =
-          station.watch.report(
-              settings(station, "all"), station.now.minus(Duration.ofDays(1)), station.now);
+          harness.monitoring.report(
+              settings(harness, "all"), harness.now.minus(Duration.ofDays(1)), harness.now);
       assertThat(MarkdownReportRenderer.render(report))
           .contains("Snapshots of p")
           .containsPattern("a-1 \\| kept \\| newest of day .*1 of 2 daily")
@@ -305,14 +305,14 @@ class ReportSchedulerTest {
 
   @Test
   void theLatestActionsAreFoundAmongTheirIntents() throws IOException {
-    try (var station = station("reports: [{name: all, schedule: '@daily'}]\n")) {
+    try (var harness = harness("reports: [{name: all, schedule: '@daily'}]\n")) {
       for (var i = 1; i <= 205; i++) {
-        done(station, "begin.snapshot.create", "db1", "about to");
-        done(station, "snapshot.create", "db1", String.valueOf(i));
+        done(harness, "begin.snapshot.create", "db1", "about to");
+        done(harness, "snapshot.create", "db1", String.valueOf(i));
       }
-      var demand = new OnDemandMonitoring(station.configuration, station.database, List.of());
+      var demand = new OnDemandMonitoring(harness.configuration, harness.database, List.of());
 
-      assertThat(demand.report(settings(station, "all"), Duration.ofDays(1), station.now).actions())
+      assertThat(demand.report(settings(harness, "all"), Duration.ofDays(1), harness.now).actions())
           .extracting(ReportActivityEntry::detail)
           .doesNotHaveDuplicates()
           .hasSize(200)
@@ -322,7 +322,7 @@ class ReportSchedulerTest {
   }
 
   /// Stores a result as `lumeo tune snapshot-cost` does.
-  private static void measured(MonitoringHarness station) throws IOException {
+  private static void measured(MonitoringHarness harness) throws IOException {
     var machine = HostFixture.nothing().host();
     var results = new ArrayList<TuningResult>();
     for (var snapshots = 0; snapshots < 2; snapshots++) {
@@ -336,30 +336,30 @@ class ReportSchedulerTest {
                       "workload", "write-after-snapshot")),
               new TreeMap<>(Map.of("write_iops", snapshots == 0 ? 2000.0 : 812.0)),
               machine,
-              station.now));
+              harness.now));
     }
-    TuningResultStore.open(station.database).add(results);
+    TuningResultStore.open(harness.database).add(results);
   }
 
-  private static void done(MonitoringHarness station, String verb, String system, String reason)
+  private static void done(MonitoringHarness harness, String verb, String system, String reason)
       throws IOException {
-    station.audit.append(
+    harness.audit.append(
         AuditEntry.of("policy:p", "schedule", verb, AuditResult.DONE, reason)
             .withSystem(system)
             .withTargets(List.of("data-uuid", "gone-uuid"), ""));
   }
 
-  private static void trimmed(MonitoringHarness station, String host, long bytes)
+  private static void trimmed(MonitoringHarness harness, String host, long bytes)
       throws IOException {
-    station.audit.append(
+    harness.audit.append(
         AuditEntry.of("trim:weekly", "schedule", "volume.trim", AuditResult.DONE, "as configured")
             .withSystem(host)
             .withChanges(
                 new TreeMap<>(), new TreeMap<>(Map.of("reclaimedBytes", String.valueOf(bytes)))));
   }
 
-  private static ReportSettings settings(MonitoringHarness station, String name) {
-    return station.configuration.reports().stream()
+  private static ReportSettings settings(MonitoringHarness harness, String name) {
+    return harness.configuration.reports().stream()
         .filter(report -> report.name().equals(name))
         .findFirst()
         .orElseThrow();

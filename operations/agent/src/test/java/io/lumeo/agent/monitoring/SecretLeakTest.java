@@ -36,35 +36,35 @@ class SecretLeakTest {
     log.addHandler(listener);
     log.setLevel(Level.ALL);
     try (var receiver = RecordingPingServer.open();
-        var station =
+        var harness =
             new MonitoringHarness(Files.createDirectory(directory.resolve("state")), "")) {
       receiver.echoes = true;
-      station.configuration = station.configured(yaml(receiver.address()));
+      harness.configuration = harness.configured(yaml(receiver.address()));
       var host = HostFixture.host("db1");
       host.poolUsedBytes = 95 * HostFixture.GIB;
-      station.hosts.add(host);
-      station.runs.handledUpTo(RecurringHostJob.snapshot("p"), "db1", station.now);
-      station.runs.add(
+      harness.hosts.add(host);
+      harness.runs.handledUpTo(RecurringHostJob.snapshot("p"), "db1", harness.now);
+      harness.runs.add(
           RecurringHostJob.snapshot("p"),
           "db1",
-          station.now,
-          new JobRunRecord.End(station.now, JobRunRecord.Result.FAILED, "the group is full"));
-      while (failures(station) < 3) {
-        station.poll();
-        station.now = station.now.plus(Duration.ofMinutes(20));
+          harness.now,
+          new JobRunRecord.End(harness.now, JobRunRecord.Result.FAILED, "the group is full"));
+      while (failures(harness) < 3) {
+        harness.poll();
+        harness.now = harness.now.plus(Duration.ofMinutes(20));
       }
       assertThat(receiver.paths).anyMatch(path -> path.contains(SECRET + "-url"));
       assertThat(receiver.paths).anyMatch(path -> path.contains(SECRET + "-ping"));
       for (var channel : List.of("hook", "am", "mail")) {
-        assertThat(station.test(channel).reason()).isNotEmpty().doesNotContain(SECRET);
+        assertThat(harness.test(channel).reason()).isNotEmpty().doesNotContain(SECRET);
       }
-      var settings = station.configuration.reports().getFirst();
-      var report = station.watch.report(settings, MonitoringHarness.START, station.now);
+      var settings = harness.configuration.reports().getFirst();
+      var report = harness.monitoring.report(settings, MonitoringHarness.START, harness.now);
       assertThat(HtmlReportRenderer.render(report))
           .contains("message.deliver")
           .doesNotContain(SECRET);
       assertThat(MarkdownReportRenderer.render(report)).doesNotContain(SECRET);
-      assertThat(station.problems.all().toString()).doesNotContain(SECRET);
+      assertThat(harness.problems.all().toString()).doesNotContain(SECRET);
     } finally {
       log.removeHandler(listener);
       log.setLevel(null);
@@ -105,8 +105,8 @@ class SecretLeakTest {
   }
 
   /// Returns the number of abandoned deliveries.
-  private static long failures(MonitoringHarness station) {
-    return station.audit.find(AuditQuery.latest(50)).stream()
+  private static long failures(MonitoringHarness harness) {
+    return harness.audit.find(AuditQuery.latest(50)).stream()
         .filter(record -> record.entry().verb().equals("message.deliver"))
         .count();
   }

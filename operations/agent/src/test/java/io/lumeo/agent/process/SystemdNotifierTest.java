@@ -22,7 +22,7 @@ class SystemdNotifierTest {
     return SystemdNotifier.of(name -> Optional.ofNullable(environment.get(name)), commands);
   }
 
-  private List<String> told() {
+  private List<String> notifications() {
     return commands.executed().stream().map(HostCommand::toString).toList();
   }
 
@@ -32,7 +32,7 @@ class SystemdNotifierTest {
     supervisor.ready("managing 3 hosts");
     supervisor.alive();
     supervisor.stopping();
-    assertThat(told())
+    assertThat(notifications())
         .containsExactly(
             "systemd-notify --ready '--status=managing 3 hosts'",
             "systemd-notify WATCHDOG=1",
@@ -49,7 +49,7 @@ class SystemdNotifierTest {
     supervisor.ready("here");
     supervisor.alive();
     supervisor.stopping();
-    assertThat(told()).isEmpty();
+    assertThat(notifications()).isEmpty();
     assertThat(supervisor.within(HOUR)).isEqualTo(HOUR);
   }
 
@@ -58,7 +58,7 @@ class SystemdNotifierTest {
     var supervisor =
         supervisor(Map.of("NOTIFY_SOCKET", "/s", "WATCHDOG_USEC", "1000000", "WATCHDOG_PID", "1"));
     supervisor.alive();
-    assertThat(told()).isEmpty();
+    assertThat(notifications()).isEmpty();
     assertThat(supervisor.within(HOUR)).isEqualTo(HOUR);
   }
 

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class AutoExtendRunTest {
   @TempDir Path directory;
-  private AgentFixture place;
+  private AgentFixture fixture;
   private InMemoryStorageSystem system;
   private String home;
   private AutoExtendRun growth;
@@ -50,8 +50,8 @@ class AutoExtendRunTest {
 
   @BeforeEach
   void open() throws IOException {
-    place = new AgentFixture(directory);
-    system = new InMemoryStorageSystem("host", place.time).group("vg0", 100 * GIB);
+    fixture = new AgentFixture(directory);
+    system = new InMemoryStorageSystem("host", fixture.time).group("vg0", 100 * GIB);
     system.thinPool("vg0", "thin", 10 * GIB, GIB);
     home = system.thinVolume("thin", "home", 20 * GIB);
     growth = growth(false);
@@ -59,12 +59,12 @@ class AutoExtendRunTest {
 
   @AfterEach
   void close() throws IOException {
-    place.close();
+    fixture.close();
   }
 
   private AutoExtendRun growth(boolean isDry) {
     return new AutoExtendRun(
-        new JobRunContext(host(), place.state(isDry), new FakeForecasts(), () -> false));
+        new JobRunContext(host(), fixture.state(isDry), new FakeForecasts(), () -> false));
   }
 
   private ManagedHost host() {
@@ -81,7 +81,7 @@ class AutoExtendRunTest {
   }
 
   private JobRunReport grow(AutoExtendRun with, String rules) throws Exception {
-    place.configure("growth:\n" + rules);
+    fixture.configure("growth:\n" + rules);
     return with.run(system.inventory());
   }
 
@@ -95,7 +95,7 @@ class AutoExtendRunTest {
   }
 
   private List<ProblemCode> problems() {
-    return place.problems().of("host").stream().map(Problem::code).toList();
+    return fixture.problems().of("host").stream().map(Problem::code).toList();
   }
 
   private static final String POOLS =
@@ -122,7 +122,7 @@ class AutoExtendRunTest {
           assertThat(line.result().isSuccess()).isTrue();
         });
     assertThat(thin().data().sizeBytes()).isEqualTo(12 * GIB);
-    assertThat(place.records("grow.pool-data").getFirst().entry())
+    assertThat(fixture.records("grow.pool-data").getFirst().entry())
         .satisfies(entry -> {
           assertThat(entry.actor()).isEqualTo("growth:pools");
           assertThat(entry.reason()).contains("vg0/thin data is 80 % full, at or over 80 %");
@@ -135,13 +135,13 @@ class AutoExtendRunTest {
     for (var i = 0; i < 40; i++) {
       system.write(home, GIB);
       grow(POOLS);
-      place.time.pass(Duration.ofMinutes(11));
+      fixture.time.pass(Duration.ofMinutes(11));
     }
     assertThat(thin().data().sizeBytes()).isEqualTo(20 * GIB);
     grow(POOLS);
     assertThat(growth.isWaiting()).as("for what somebody does on the host").isFalse();
     assertThat(problems()).contains(ProblemCode.EXTENSION_FAILED);
-    assertThat(place.results("grow.pool-data"))
+    assertThat(fixture.results("grow.pool-data"))
         .contains(AuditResult.REFUSED)
         .filteredOn(result -> result == AuditResult.REFUSED)
         .hasSizeLessThan(7);
@@ -157,7 +157,7 @@ class AutoExtendRunTest {
     grow(POOLS.replace("maximum: 20GiB", "maximum: 10GiB"));
     assertThat(problems()).contains(ProblemCode.EXTENSION_FAILED);
 
-    place.configure("");
+    fixture.configure("");
     growth.run(system.inventory());
     assertThat(problems()).isEmpty();
   }
@@ -180,12 +180,12 @@ class AutoExtendRunTest {
     grow(POOLS);
 
     assertThat(thin().metadata().sizeBytes()).isGreaterThan(GIB);
-    assertThat(place.results("grow.pool-metadata")).containsExactly(AuditResult.DONE);
+    assertThat(fixture.results("grow.pool-metadata")).containsExactly(AuditResult.DONE);
   }
 
   @Test
   void metadataGrowsIntoTheReserveThatDataLeavesFree() throws Exception {
-    system = new InMemoryStorageSystem("host", place.time).group("vg0", 15 * GIB);
+    system = new InMemoryStorageSystem("host", fixture.time).group("vg0", 15 * GIB);
     system.thinPool("vg0", "thin", 10 * GIB, GIB / 2);
     home = system.thinVolume("thin", "home", 20 * GIB);
     growth = growth(false);
@@ -196,7 +196,7 @@ class AutoExtendRunTest {
 
     assertThat(thin().metadata().sizeBytes()).isGreaterThan(GIB / 2);
     assertThat(thin().data().sizeBytes()).isEqualTo(10 * GIB);
-    assertThat(place.results("grow.pool-data")).containsExactly(AuditResult.REFUSED);
+    assertThat(fixture.results("grow.pool-data")).containsExactly(AuditResult.REFUSED);
   }
 
   @Test
@@ -259,7 +259,7 @@ class AutoExtendRunTest {
   /// is added.
   @Test
   void aSpareDeviceThatTheForecastWantedIsGrownIntoAtOnce() throws Exception {
-    system = new InMemoryStorageSystem("host", place.time).group("vg0", 13 * GIB);
+    system = new InMemoryStorageSystem("host", fixture.time).group("vg0", 13 * GIB);
     system.thinPool("vg0", "thin", 10 * GIB, GIB / 2);
     home = system.thinVolume("thin", "home", 20 * GIB);
     growth = growth(false);
@@ -279,13 +279,13 @@ class AutoExtendRunTest {
     grow(POOLS + "    leadTime: 3h\n");
 
     assertThat(thin().data().sizeBytes()).isEqualTo(12 * GIB);
-    assertThat(place.records("grow.pool-data").getFirst().entry().reason())
+    assertThat(fixture.records("grow.pool-data").getFirst().entry().reason())
         .contains("may be full in 2 h");
   }
 
   @Test
   void aSpareDeviceJoinsTheGroupThatHasTooLittleAndThenItGrows() throws Exception {
-    system = new InMemoryStorageSystem("host", place.time).group("vg0", 13 * GIB);
+    system = new InMemoryStorageSystem("host", fixture.time).group("vg0", 13 * GIB);
     system.thinPool("vg0", "thin", 10 * GIB, GIB / 2);
     home = system.thinVolume("thin", "home", 20 * GIB);
     growth = growth(false);
@@ -301,17 +301,17 @@ class AutoExtendRunTest {
     assertThat(system.inventory().devices()).anyMatch(device -> device.path().equals("/dev/spare"));
     // A device that was added is no longer a spare.
     system.write(home, 2 * GIB);
-    place.time.pass(Duration.ofHours(1));
+    fixture.time.pass(Duration.ofHours(1));
     grow(rules);
     assertThat(system.applied()).hasSizeLessThanOrEqualTo(3);
     assertThat(problems()).contains(ProblemCode.EXTENSION_FAILED);
-    assertThat(place.problems().of("host").getFirst().detail()).contains("add a device of");
+    assertThat(fixture.problems().of("host").getFirst().detail()).contains("add a device of");
   }
 
   @Test
   void nonEmptySpareIsSkippedAndReported() throws Exception {
     system =
-        new InMemoryStorageSystem("host", place.time)
+        new InMemoryStorageSystem("host", fixture.time)
             .group("vg0", 13 * GIB)
             .deviceInUse("/dev/used");
     system.thinPool("vg0", "thin", 10 * GIB, GIB / 2);
@@ -323,21 +323,21 @@ class AutoExtendRunTest {
     assertThat(system.inventory().devices()).anyMatch(device -> device.path().equals("/dev/spare"));
     assertThat(thin().data().sizeBytes()).isEqualTo(12 * GIB);
     assertThat(problems()).isEmpty();
-    assertThat(place.records("grow.pool-data").getFirst().entry().result())
+    assertThat(fixture.records("grow.pool-data").getFirst().entry().result())
         .isEqualTo(AuditResult.DONE);
 
     system.write(home, 2 * GIB);
-    place.time.pass(Duration.ofHours(1));
+    fixture.time.pass(Duration.ofHours(1));
     var blocked = grow(POOLS + "    spareDevices: [/dev/used, /dev/spare]\n");
     assertThat(growth.isWaiting()).as("for room").isTrue();
-    assertThat(place.problems().of("host").getFirst().detail())
+    assertThat(fixture.problems().of("host").getFirst().detail())
         .contains("; cannot use spare /dev/used: /dev/used holds something; add a")
         .doesNotContain("/dev/spare");
   }
 
   @Test
   void twoThatGrowAtOnceLeaveTheReserveOfTheirGroup() throws Exception {
-    system = new InMemoryStorageSystem("host", place.time).group("vg0", 15 * GIB);
+    system = new InMemoryStorageSystem("host", fixture.time).group("vg0", 15 * GIB);
     for (var name : List.of("one", "other")) {
       system.write(system.thickVolume("vg0", name, 5 * GIB), 4 * GIB + GIB / 2);
     }
@@ -358,11 +358,11 @@ class AutoExtendRunTest {
   /// would stay unused.
   @Test
   void systemReservedSpaceCountsTowardReserve() throws Exception {
-    assertThat(items(place.configure("growth:\n" + POOLS).growth()).getFirst().rule().reserve())
+    assertThat(items(fixture.configure("growth:\n" + POOLS).growth()).getFirst().rule().reserve())
         .as("1 GiB of 100")
         .isEqualTo(new SizeOrPercent.Percent(5));
     var more = "growth:\n" + POOLS.replace("reserve: 1GiB", "reserve: 8GiB");
-    assertThat(items(place.configure(more).growth()).getFirst().rule().reserve())
+    assertThat(items(fixture.configure(more).growth()).getFirst().rule().reserve())
         .isEqualTo(new SizeOrPercent.Bytes(8 * GIB));
   }
 
@@ -372,7 +372,7 @@ class AutoExtendRunTest {
     var raw = system.thickVolume("vg0", "raw", 10 * GIB);
     system.write(raw, 9 * GIB);
     var rules =
-        place
+        fixture
             .configure(
                 """
                 growth:
@@ -416,12 +416,12 @@ class AutoExtendRunTest {
     return (AutoExtendDecision.Grow)
         AutoExtendCandidate.of("host", inventory, rules, forecasts)
             .getFirst()
-            .decide(place.time.instant());
+            .decide(fixture.time.instant());
   }
 
   @Test
   void lowSpaceIsReportedEarly() throws Exception {
-    system = new InMemoryStorageSystem("host", place.time).group("vg0", 12 * GIB);
+    system = new InMemoryStorageSystem("host", fixture.time).group("vg0", 12 * GIB);
     system.thinPool("vg0", "thin", 10 * GIB, GIB / 2);
     growth = growth(false);
 
@@ -454,14 +454,14 @@ class AutoExtendRunTest {
                 .isEqualTo(
                     new Change.SetAutoExtend(
                         thin().uuid(), new Pool.AutoExtendRule(80, 20, true, null))));
-    assertThat(place.records("grow.delegate").getFirst().entry().reason())
+    assertThat(fixture.records("grow.delegate").getFirst().entry().reason())
         .contains("which extends it by 20 % when it is 80 % full");
     assertThat(grow(DELEGATED).lines()).isEmpty();
     assertThat(problems()).isEmpty();
 
     // Simulate an external change.
     system.setAutoExtend("thin", new Pool.AutoExtendRule(70, 30, true, null));
-    place.time.pass(Duration.ofHours(1));
+    fixture.time.pass(Duration.ofHours(1));
     grow(DELEGATED);
     assertThat(thin().autoExtend()).isEqualTo(new Pool.AutoExtendRule(80, 20, true, null));
   }
@@ -472,37 +472,37 @@ class AutoExtendRunTest {
     // As if dmeventd had died.
     system.setAutoExtend("thin", new Pool.AutoExtendRule(80, 20, false, null));
     grow(DELEGATED);
-    place.time.pass(Duration.ofMinutes(1));
+    fixture.time.pass(Duration.ofMinutes(1));
     grow(DELEGATED);
     assertThat(problems()).containsOnly(ProblemCode.POOL_NOT_MONITORED);
     assertThat(system.applied()).hasSize(1);
-    assertThat(place.results("grow.pool-data")).containsExactly(AuditResult.REFUSED);
+    assertThat(fixture.results("grow.pool-data")).containsExactly(AuditResult.REFUSED);
 
-    place.time.pass(Duration.ofHours(1));
+    fixture.time.pass(Duration.ofHours(1));
     grow(DELEGATED);
     assertThat(system.applied()).hasSize(2);
-    place.time.pass(Duration.ofSeconds(15));
+    fixture.time.pass(Duration.ofSeconds(15));
     grow(DELEGATED);
     assertThat(problems()).isEmpty();
   }
 
   @Test
   void failedDelegationIsAProblem() throws Exception {
-    place.configure("growth:\n" + DELEGATED);
+    fixture.configure("growth:\n" + DELEGATED);
 
     var inventory = system.inventory();
     system.unreliable(new Random(1), 1, EnumSet.of(InjectedFault.FAILS));
     growth.run(inventory);
     assertThat(problems()).containsOnly(ProblemCode.POOL_NOT_MONITORED);
-    assertThat(place.results("grow.delegate")).containsExactly(AuditResult.FAILED);
+    assertThat(fixture.results("grow.delegate")).containsExactly(AuditResult.FAILED);
 
     system.reliable();
     grow(DELEGATED);
     assertThat(system.applied()).as("it rests for a minute").isEmpty();
-    place.time.pass(Duration.ofMinutes(1));
+    fixture.time.pass(Duration.ofMinutes(1));
     grow(DELEGATED);
     assertThat(thin().autoExtend()).isEqualTo(new Pool.AutoExtendRule(80, 20, true, null));
-    place.time.pass(Duration.ofSeconds(15));
+    fixture.time.pass(Duration.ofSeconds(15));
     grow(DELEGATED);
     assertThat(problems()).isEmpty();
   }
@@ -513,7 +513,7 @@ class AutoExtendRunTest {
     grow(DELEGATED + "    maximum: 11GiB\n");
 
     assertThat(system.applied()).isEmpty();
-    assertThat(place.problems().of("host"))
+    assertThat(fixture.problems().of("host"))
         .anySatisfy(problem -> {
           assertThat(problem.code()).isEqualTo(ProblemCode.AUTO_EXTEND_BEYOND_LIMIT);
           assertThat(problem.subject()).isEqualTo("vg0/thin data");
@@ -530,7 +530,7 @@ class AutoExtendRunTest {
     grow(POOLS);
 
     assertThat(system.applied()).isEmpty();
-    assertThat(place.records("grow.pool-data").getFirst().entry().reason())
+    assertThat(fixture.records("grow.pool-data").getFirst().entry().reason())
         .contains("would be extended twice");
   }
 
@@ -555,7 +555,7 @@ class AutoExtendRunTest {
     assertThat(grown.sizeBytes()).isEqualTo(12 * GIB);
     assertThat(grown.fileSystem().usage().sizeBytes()).isEqualTo(12 * GIB);
     system.setMounted(raw, false);
-    assertThat(items(place.configure("growth:\n" + HOME).growth())).isEmpty();
+    assertThat(items(fixture.configure("growth:\n" + HOME).growth())).isEmpty();
   }
 
   @Test
@@ -569,7 +569,7 @@ class AutoExtendRunTest {
 
     var grown = system.inventory().volume(raw).orElseThrow();
     assertThat(grown.fileSystem().usage().sizeBytes()).isEqualTo(20 * GIB);
-    assertThat(place.records("grow.fill").getFirst().entry().reason())
+    assertThat(fixture.records("grow.fill").getFirst().entry().reason())
         .contains("vg0/raw is larger than its file system");
   }
 
@@ -579,18 +579,18 @@ class AutoExtendRunTest {
     system.apply(
         system.plan(new Change.ExtendVolume(raw, 20 * GIB, Change.FileSystemResize.LEAVE)),
         ProgressMonitor.none());
-    place.configure("growth:\n" + HOME);
+    fixture.configure("growth:\n" + HOME);
     var inventory = system.inventory();
 
     system.unreliable(new Random(1), 1, EnumSet.of(InjectedFault.FAILS));
     growth.run(inventory);
     assertThat(problems()).contains(ProblemCode.EXTENSION_FAILED);
-    place.time.pass(Duration.ofSeconds(15));
+    fixture.time.pass(Duration.ofSeconds(15));
     growth.run(inventory);
     assertThat(problems()).contains(ProblemCode.EXTENSION_FAILED);
 
     system.reliable();
-    place.time.pass(Duration.ofHours(1));
+    fixture.time.pass(Duration.ofHours(1));
     growth.run(inventory);
     growth.run(system.inventory());
     assertThat(problems()).isEmpty();
@@ -631,51 +631,51 @@ class AutoExtendRunTest {
     system.write(rawWithSnapshot(), GIB * 3 / 4);
     for (var hour = 0; hour < 5; hour++) {
       assertThat(grow(STORES + "    mode: delegate\n").lines()).isEmpty();
-      place.time.pass(Duration.ofHours(1));
+      fixture.time.pass(Duration.ofHours(1));
     }
     growth = growth(false); // as after an agent restart
     grow(STORES + "    mode: delegate\n");
 
-    assertThat(place.records("grow.delegate"))
+    assertThat(fixture.records("grow.delegate"))
         .singleElement()
         .satisfies(record -> {
           assertThat(record.entry().result()).isEqualTo(AuditResult.DONE);
           assertThat(record.entry().reason())
               .contains("vg0/raw-snap store is 75 % full; extension is delegated");
         });
-    assertThat(place.results("grow.snapshot-store")).isEmpty();
+    assertThat(fixture.results("grow.snapshot-store")).isEmpty();
     assertThat(problems()).isEmpty();
     grow(growth(true), STORES + "    mode: delegate\n");
-    assertThat(place.results("grow.delegate")).containsExactly(AuditResult.DONE);
+    assertThat(fixture.results("grow.delegate")).containsExactly(AuditResult.DONE);
   }
 
   @Test
   void failureIsRetriedWithExponentialBackoff() throws Exception {
     system.write(home, 8 * GIB + 1);
-    place.configure("growth:\n" + POOLS);
+    fixture.configure("growth:\n" + POOLS);
 
     var inventory = system.inventory();
     system.unreliable(new Random(1), 1, EnumSet.of(InjectedFault.FAILS));
     for (var poll = 0; poll < 4 * 60; poll++) {
       growth.run(inventory);
-      place.time.pass(Duration.ofSeconds(15));
+      fixture.time.pass(Duration.ofSeconds(15));
     }
     // In an hour: at 0, 1, 3, 7, 15, 25, 35, 45 and 55 minutes.
-    assertThat(place.results("grow.pool-data")).hasSize(9).containsOnly(AuditResult.FAILED);
-    assertThat(place.problems().of("host"))
+    assertThat(fixture.results("grow.pool-data")).hasSize(9).containsOnly(AuditResult.FAILED);
+    assertThat(fixture.problems().of("host"))
         .singleElement()
         .satisfies(
             problem -> assertThat(ProblemStore.since(problem)).isEqualTo(AgentFixture.START));
 
     system.reliable();
-    place.time.pass(Duration.ofMinutes(10));
+    fixture.time.pass(Duration.ofMinutes(10));
     growth.run(inventory);
     assertThat(problems()).isEmpty();
   }
 
   @Test
   void aDryRunAddsNoDeviceAndGrowsNothing() throws Exception {
-    system = new InMemoryStorageSystem("host", place.time).group("vg0", 12 * GIB);
+    system = new InMemoryStorageSystem("host", fixture.time).group("vg0", 12 * GIB);
     system.thinPool("vg0", "thin", 10 * GIB, GIB / 2);
     home = system.thinVolume("thin", "home", 20 * GIB);
     system.write(home, 9 * GIB);
@@ -686,7 +686,7 @@ class AutoExtendRunTest {
         .satisfies(
             line -> assertThat(line.result().message()).isEqualTo("would give /dev/spare to vg0"));
     assertThat(system.applied()).isEmpty();
-    assertThat(place.results("grow.pool-data")).containsExactly(AuditResult.DRY_RUN);
+    assertThat(fixture.results("grow.pool-data")).containsExactly(AuditResult.DRY_RUN);
   }
 
   @Test
@@ -697,7 +697,7 @@ class AutoExtendRunTest {
     grow(POOLS);
 
     assertThat(system.applied()).isEmpty();
-    assertThat(place.problems().of("host"))
+    assertThat(fixture.problems().of("host"))
         .anyMatch(problem -> problem.detail().contains("its metadata needs a check"));
   }
 

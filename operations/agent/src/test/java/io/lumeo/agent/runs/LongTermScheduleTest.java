@@ -57,7 +57,7 @@ class LongTermScheduleTest {
   /// The state of one simulation.
   private static final class History implements AutoCloseable {
     private final Path directory;
-    private final AgentFixture place;
+    private final AgentFixture fixture;
     private final InMemoryStorageSystem system;
     private final ManagedHost host;
     private final ResolvedPolicy terms;
@@ -72,15 +72,15 @@ class LongTermScheduleTest {
           Files.isWritable(memory)
               ? Files.createTempDirectory(memory, "ten-years")
               : Files.createTempDirectory("ten-years");
-      place = new AgentFixture(directory);
-      system = new InMemoryStorageSystem("host", place.time).group("vg0", 100 * GIB);
+      fixture = new AgentFixture(directory);
+      system = new InMemoryStorageSystem("host", fixture.time).group("vg0", 100 * GIB);
       system.thinPool("vg0", "thin", 50 * GIB, GIB);
       system.thinVolume("thin", "home", 10 * GIB);
       host = AgentFixture.host(system);
       this.zone = ZoneId.of(zone);
       terms =
           ResolvedPolicy.of(
-              place
+              fixture
                   .configure(
                       """
                       policies:
@@ -98,7 +98,7 @@ class LongTermScheduleTest {
     }
 
     private void start() throws IOException {
-      clock = ClockJumpDetector.open(place.time, place.state().database());
+      clock = ClockJumpDetector.open(fixture.time, fixture.state().database());
       protection = protection();
     }
 
@@ -109,7 +109,7 @@ class LongTermScheduleTest {
     JobRunContext context(boolean isDry) {
       return new JobRunContext(
           host,
-          place.state(isDry),
+          fixture.state(isDry),
           ForecastSource.none(),
           clock::recentJump,
           Set.of(),
@@ -121,7 +121,7 @@ class LongTermScheduleTest {
     }
 
     void restart() throws IOException {
-      place.restart();
+      fixture.restart();
       start();
     }
 
@@ -172,7 +172,7 @@ class LongTermScheduleTest {
 
     @Override
     public void close() throws IOException {
-      place.close();
+      fixture.close();
       try (var files = Files.walk(directory)) {
         for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
           Files.delete(file);
@@ -188,11 +188,11 @@ class LongTermScheduleTest {
       var next = history.round();
       var days = 0;
       while (next.isBefore(END)) {
-        history.place.time.passUntil(next);
+        history.fixture.time.passUntil(next);
         days++;
         if (days % 300 == 0) {
           history.restart();
-          history.place.time.pass(Duration.ofMinutes(15)); // until the clock is trusted
+          history.fixture.time.pass(Duration.ofMinutes(15)); // until the clock is trusted
         }
         next = days % 50 == 0 ? foretoldRound(history) : history.round();
         if (days % 50 == 0) {
@@ -201,7 +201,7 @@ class LongTermScheduleTest {
       }
       assertThat(history.made().stream().map(PolicyRunKey::scheduledAt).toList())
           .isEqualTo(scheduled(history, next));
-      assertThat(history.place.isIntact()).isTrue();
+      assertThat(history.fixture.isIntact()).isTrue();
     }
   }
 
@@ -233,11 +233,11 @@ class LongTermScheduleTest {
   }
 
   private static Set<String> foretold(History history) throws Exception {
-    var now = history.place.time.instant();
+    var now = history.fixture.time.instant();
     var due = history.terms.timetable().newestDue(now);
     var dry = history.context(true);
     var made =
-        history.place.runs().isBegun(RecurringHostJob.snapshot("p"), "host", due)
+        history.fixture.runs().isBegun(RecurringHostJob.snapshot("p"), "host", due)
             ? new JobRunReport()
             : new SnapshotPolicyRun(dry, history.terms, due)
                 .run(
@@ -262,10 +262,10 @@ class LongTermScheduleTest {
     try (var history = new History("30 2 * * *", "Europe/Berlin")) {
       var next = history.round();
       while (next.isBefore(END)) {
-        history.place.time.passUntil(next);
+        history.fixture.time.passUntil(next);
         var isDown = random.nextInt(20) == 0;
         if (isDown) {
-          history.place.time.pass(Duration.ofHours(random.nextInt(24 * 40)));
+          history.fixture.time.pass(Duration.ofHours(random.nextInt(24 * 40)));
           if (random.nextInt(4) == 0) {
             history.restart();
           }
@@ -276,7 +276,7 @@ class LongTermScheduleTest {
       var all = scheduled(history, next);
       assertThat(made).doesNotHaveDuplicates();
       assertThat(all).containsAll(made.stream().map(PolicyRunKey::scheduledAt).toList());
-      assertThat(made.size() + history.place.runs().skipped(RecurringHostJob.snapshot("p"), "host"))
+      assertThat(made.size() + history.fixture.runs().skipped(RecurringHostJob.snapshot("p"), "host"))
           .isEqualTo(all.size());
       assertThat(history.present()).hasSizeGreaterThanOrEqualTo(7);
     }
@@ -291,11 +291,11 @@ class LongTermScheduleTest {
       var jumps = 0;
       history.round();
       for (var step = 0; step < 1500; step++) {
-        history.place.time.pass(Duration.ofHours(6));
+        history.fixture.time.pass(Duration.ofHours(6));
         var jump = Duration.ZERO;
         if (random.nextInt(30) == 0) {
           jump = Duration.ofHours(random.nextInt(24 * 60) - 24L * 30);
-          history.place.time.set(history.place.time.instant().plus(jump));
+          history.fixture.time.set(history.fixture.time.instant().plus(jump));
           jumps++;
           // After a restart, a forward jump is indistinguishable from downtime.
           if (jump.isNegative() && random.nextInt(2) == 0) {
@@ -313,10 +313,10 @@ class LongTermScheduleTest {
           switch (plan.change()) {
             case Change.Trash trash -> {
               assertThat(jump.abs()).isLessThanOrEqualTo(Duration.ofHours(6));
-              assertThat(trashed.put(trash.volume(), history.place.time.nanos())).isNull();
+              assertThat(trashed.put(trash.volume(), history.fixture.time.nanos())).isNull();
             }
             case Change.Purge purge -> {
-              var since = history.place.time.nanos() - trashed.get(purge.volume());
+              var since = history.fixture.time.nanos() - trashed.get(purge.volume());
               assertThat(Duration.ofNanos(since)).isGreaterThanOrEqualTo(Duration.ofHours(23));
               purged++;
             }
@@ -328,10 +328,10 @@ class LongTermScheduleTest {
       assertThat(jumps).isGreaterThan(25);
       assertThat(history.made()).doesNotHaveDuplicates();
       assertThat(purged).isGreaterThan(100);
-      assertThat(history.place.runs().inProgress("host")).isEmpty();
+      assertThat(history.fixture.runs().inProgress("host")).isEmpty();
       assertThat(
               history
-                  .place
+                  .fixture
                   .runs()
                   .latest(RecurringHostJob.snapshot("p"), "host", Integer.MAX_VALUE))
           .allMatch(JobRunRecord::succeeded);
@@ -343,7 +343,7 @@ class LongTermScheduleTest {
     try (var history = new History("30 * * * *", "UTC")) {
       var next = history.round();
       for (var hour = 0; hour < 50; hour++) {
-        history.place.time.passUntil(next);
+        history.fixture.time.passUntil(next);
         next = history.round();
         history.restart();
         assertThat(history.round()).isEqualTo(next);

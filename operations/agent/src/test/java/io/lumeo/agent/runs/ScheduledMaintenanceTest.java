@@ -51,7 +51,7 @@ class ScheduledMaintenanceTest {
   private static final String CHECKSUM = "a".repeat(64);
 
   @TempDir Path directory;
-  private AgentFixture place;
+  private AgentFixture fixture;
   private InMemoryStorageSystem system;
   private String home;
   private String manifest = CHECKSUM + "  etc/passwd\n";
@@ -62,15 +62,15 @@ class ScheduledMaintenanceTest {
 
   @BeforeEach
   void open() throws IOException {
-    place = new AgentFixture(directory);
-    system = new InMemoryStorageSystem("host", place.time).group("vg0", 100 * GIB);
+    fixture = new AgentFixture(directory);
+    system = new InMemoryStorageSystem("host", fixture.time).group("vg0", 100 * GIB);
     system.thinPool("vg0", "thin", 50 * GIB, GIB);
     home = system.thinVolume("thin", "home", 10 * GIB);
   }
 
   @AfterEach
   void close() throws IOException {
-    place.close();
+    fixture.close();
   }
 
   private ManagedHost host() {
@@ -95,7 +95,7 @@ class ScheduledMaintenanceTest {
   private JobRunContext context() {
     return new JobRunContext(
         host(),
-        place.state(),
+        fixture.state(),
         ForecastSource.none(),
         () -> Duration.ZERO,
         inspected,
@@ -103,7 +103,7 @@ class ScheduledMaintenanceTest {
   }
 
   private Configuration verified(String more) {
-    return place.configure(
+    return fixture.configure(
         """
         policies:
           - id: nightly
@@ -127,13 +127,13 @@ class ScheduledMaintenanceTest {
     var protection = new SnapshotScheduler(context());
     protection.round(terms(configuration));
     upkeep().round(terms(configuration), configuration.trim());
-    place.time.passUntil(Instant.parse("2026-03-02T01:00:00Z"));
+    fixture.time.passUntil(Instant.parse("2026-03-02T01:00:00Z"));
     protection.round(terms(configuration));
-    place.time.passUntil(Instant.parse("2026-03-02T04:00:00Z"));
+    fixture.time.passUntil(Instant.parse("2026-03-02T04:00:00Z"));
   }
 
   private JobRunRecord.End lastVerification() {
-    return place
+    return fixture
         .runs()
         .last(RecurringHostJob.verification("nightly"), "host")
         .orElseThrow()
@@ -158,7 +158,7 @@ class ScheduledMaintenanceTest {
     assertThat(lastVerification().result()).isEqualTo(JobRunRecord.Result.DONE);
     assertThat(lastVerification().detail())
         .isEqualTo("vg0/home: home-nightly-20260302T010000Z can be read: 2 checks passed");
-    assertThat(place.records().stream().map(one -> one.entry().verb()))
+    assertThat(fixture.records().stream().map(one -> one.entry().verb()))
         .containsSubsequence("begin.snapshot.verify", "snapshot.verify");
     assertThat(inspected).isEmpty();
   }
@@ -173,9 +173,9 @@ class ScheduledMaintenanceTest {
 
     assertThat(lastVerification().result()).isEqualTo(JobRunRecord.Result.FAILED);
     assertThat(lastVerification().detail()).contains("its superblock is gone");
-    assertThat(place.runs().lastSuccess(RecurringHostJob.verification("nightly"), "host"))
+    assertThat(fixture.runs().lastSuccess(RecurringHostJob.verification("nightly"), "host"))
         .isEmpty();
-    assertThat(place.results("snapshot.verify")).containsExactly(AuditResult.FAILED);
+    assertThat(fixture.results("snapshot.verify")).containsExactly(AuditResult.FAILED);
   }
 
   @Test
@@ -188,7 +188,7 @@ class ScheduledMaintenanceTest {
 
     assertThat(lastVerification().result()).isEqualTo(JobRunRecord.Result.REFUSED);
     assertThat(lastVerification().detail()).contains("is not verifiable", "it holds ntfs");
-    assertThat(place.results("snapshot.verify")).containsExactly(AuditResult.REFUSED);
+    assertThat(fixture.results("snapshot.verify")).containsExactly(AuditResult.REFUSED);
   }
 
   @ParameterizedTest
@@ -237,7 +237,7 @@ class ScheduledMaintenanceTest {
   void missingSnapshotFailsVerification() throws Exception {
     var configuration = verified("");
     upkeep().round(terms(configuration), configuration.trim());
-    place.time.passUntil(Instant.parse("2026-03-02T04:00:00Z"));
+    fixture.time.passUntil(Instant.parse("2026-03-02T04:00:00Z"));
     upkeep().round(terms(configuration), configuration.trim());
 
     assertThat(lastVerification().detail()).contains("has no snapshot of vg0/home to verify");
@@ -246,7 +246,7 @@ class ScheduledMaintenanceTest {
   @Test
   void aVolumeThatIsYoungerThanTheLastRunIsNoFailure() throws Exception {
     var configuration =
-        place.configure(
+        fixture.configure(
             """
             policies:
               - id: nightly
@@ -261,7 +261,7 @@ class ScheduledMaintenanceTest {
     assertThat(lastVerification().result()).isEqualTo(JobRunRecord.Result.DONE);
     assertThat(system.inspections()).hasSize(1);
 
-    place.time.passUntil(Instant.parse("2026-03-03T04:00:00Z")); // and no snapshot was created
+    fixture.time.passUntil(Instant.parse("2026-03-03T04:00:00Z")); // and no snapshot was created
     upkeep().round(terms(configuration), configuration.trim());
     assertThat(lastVerification().detail()).contains("has no snapshot of vg0/new to verify");
   }
@@ -269,15 +269,15 @@ class ScheduledMaintenanceTest {
   @Test
   void newPolicyHasNothingToVerify() throws Exception {
     var configuration = verified("");
-    place.time.passUntil(Instant.parse("2026-03-02T02:00:00Z"));
-    place
+    fixture.time.passUntil(Instant.parse("2026-03-02T02:00:00Z"));
+    fixture
         .runs()
         .handledUpTo(
-            RecurringHostJob.snapshot("nightly"), "host", place.time.instant()); // it begins now
+            RecurringHostJob.snapshot("nightly"), "host", fixture.time.instant()); // it begins now
     upkeep().round(terms(configuration), configuration.trim());
-    place.time.passUntil(Instant.parse("2026-03-02T04:00:00Z"));
+    fixture.time.passUntil(Instant.parse("2026-03-02T04:00:00Z"));
     upkeep().round(terms(configuration), configuration.trim());
-    assertThat(place.runs().last(RecurringHostJob.verification("nightly"), "host")).isEmpty();
+    assertThat(fixture.runs().last(RecurringHostJob.verification("nightly"), "host")).isEmpty();
   }
 
   @Test
@@ -303,13 +303,13 @@ class ScheduledMaintenanceTest {
     assertThat(lastVerification().detail()).contains("is unusable: it lists no files");
 
     manifest = "rm -rf /\n";
-    place.time.passUntil(Instant.parse("2026-03-03T04:00:00Z"));
+    fixture.time.passUntil(Instant.parse("2026-03-03T04:00:00Z"));
     upkeep().round(terms(configuration), configuration.trim());
     assertThat(lastVerification().detail()).contains("line 1 is not in sha256sum format");
 
     var snapshot = VolumeSelection.snapshotVolumes(system.inventory()).findFirst().orElseThrow();
     system.setReadable(snapshot.uuid(), false);
-    place.time.passUntil(Instant.parse("2026-03-04T04:00:00Z"));
+    fixture.time.passUntil(Instant.parse("2026-03-04T04:00:00Z"));
     upkeep().round(terms(configuration), configuration.trim());
     assertThat(lastVerification().detail()).contains("it could not be copied out");
   }
@@ -324,7 +324,7 @@ class ScheduledMaintenanceTest {
     assertThat(removed).isEmpty();
 
     madeDirectory = "/tmp/lumeo-manifest-0123456789";
-    place.time.passUntil(Instant.parse("2026-03-03T04:00:00Z"));
+    fixture.time.passUntil(Instant.parse("2026-03-03T04:00:00Z"));
     upkeep().round(terms(configuration), configuration.trim());
     assertThat(removed).containsExactly(madeDirectory);
   }
@@ -349,10 +349,10 @@ class ScheduledMaintenanceTest {
     assertThat(lastVerification().result()).isEqualTo(JobRunRecord.Result.INTERRUPTED);
 
     stopping = false;
-    var deadline = new JobRunDeadline(place.time, Duration.ofMinutes(1), () -> stopping);
+    var deadline = new JobRunDeadline(fixture.time, Duration.ofMinutes(1), () -> stopping);
     deadline.report("anything", 1, 2);
     assertThat(deadline.isCancelled()).isFalse();
-    place.time.pass(Duration.ofMinutes(2));
+    fixture.time.pass(Duration.ofMinutes(2));
     assertThat(deadline.isCancelled()).isTrue();
   }
 
@@ -369,7 +369,7 @@ class ScheduledMaintenanceTest {
       assertThat(result.isSuccess()).isFalse();
       system.reliable();
     }
-    assertThat(place.results("snapshot.verify")).containsOnly(AuditResult.FAILED).hasSize(2);
+    assertThat(fixture.results("snapshot.verify")).containsOnly(AuditResult.FAILED).hasSize(2);
     assertThat(inspected).isEmpty();
   }
 
@@ -382,22 +382,22 @@ class ScheduledMaintenanceTest {
   void jobInterruptedByRestartIsEnded() throws Exception {
     var configuration = verified("");
     var at = Instant.parse("2026-03-01T04:00:00Z");
-    place.runs().begin(RecurringHostJob.verification("nightly"), "host", at, at, at);
-    place.runs().begin(RecurringHostJob.trim("weekly"), "host", at, at, at);
-    place.runs().begin(RecurringHostJob.snapshot("nightly"), "host", at, at, at);
+    fixture.runs().begin(RecurringHostJob.verification("nightly"), "host", at, at, at);
+    fixture.runs().begin(RecurringHostJob.trim("weekly"), "host", at, at, at);
+    fixture.runs().begin(RecurringHostJob.snapshot("nightly"), "host", at, at, at);
     upkeep().round(terms(configuration), configuration.trim());
 
-    assertThat(place.runs().inProgress("host"))
+    assertThat(fixture.runs().inProgress("host"))
         .extracting(JobRunRecord::task)
         .containsExactly(RecurringHostJob.snapshot("nightly"));
     assertThat(lastVerification().result()).isEqualTo(JobRunRecord.Result.INTERRUPTED);
-    assertThat(place.results("run.interrupted")).containsOnly(AuditResult.FAILED).hasSize(2);
+    assertThat(fixture.results("run.interrupted")).containsOnly(AuditResult.FAILED).hasSize(2);
   }
 
   @Test
   void trimReclaimsFreedSpaceAndReportsAmount() throws Exception {
     var configuration =
-        place.configure(
+        fixture.configure(
             """
             trim:
               - name: weekly
@@ -412,11 +412,11 @@ class ScheduledMaintenanceTest {
     system.write(mail, GIB);
     system.delete(home, 3 * GIB);
     var next = upkeep().round(List.of(), configuration.trim());
-    place.time.passUntil(next);
+    fixture.time.passUntil(next);
     upkeep().round(List.of(), configuration.trim());
 
     var end =
-        place
+        fixture
             .runs()
             .last(RecurringHostJob.trim("weekly"), "host")
             .orElseThrow()
@@ -425,11 +425,11 @@ class ScheduledMaintenanceTest {
     assertThat(end.result()).isEqualTo(JobRunRecord.Result.DONE);
     assertThat(end.detail()).isEqualTo("%d bytes reclaimed; 2 done".formatted(3 * GIB));
     assertThat(system.inventory().pool("thin").orElseThrow().data().usedBytes()).isEqualTo(2 * GIB);
-    assertThat(place.results("volume.trim")).containsOnly(AuditResult.DONE).hasSize(2);
-    assertThat(place.records("volume.trim"))
+    assertThat(fixture.results("volume.trim")).containsOnly(AuditResult.DONE).hasSize(2);
+    assertThat(fixture.records("volume.trim"))
         .extracting(record -> TrimMeasurement.in(record.entry()))
         .containsExactlyInAnyOrder(OptionalLong.of(3 * GIB), OptionalLong.of(0));
-    assertThat(place.records("volume.trim"))
+    assertThat(fixture.records("volume.trim"))
         .filteredOn(record -> record.entry().targets().equals(List.of(home)))
         .singleElement()
         .extracting(record -> record.entry().reason())
@@ -440,7 +440,7 @@ class ScheduledMaintenanceTest {
   @Test
   void onlyTrimmableVolumesAreTrimmed() throws Exception {
     var configuration =
-        place.configure(
+        fixture.configure(
             """
             trim:
               - name: all
@@ -462,7 +462,7 @@ class ScheduledMaintenanceTest {
   @Test
   void degradedStorageGetsNoExtraLoad() throws Exception {
     var weekly =
-        place
+        fixture
             .configure(
                 """
                 trim:
@@ -478,7 +478,7 @@ class ScheduledMaintenanceTest {
         "thin", new HealthStatus(HealthStatus.State.DEGRADED, "thin has lost one of its copies"));
     assertThat(TrimRun.run(context(), weekly, List.of(home)).detail())
         .contains("lost one of its copies");
-    assertThat(place.results("volume.trim")).containsExactly(AuditResult.REFUSED);
+    assertThat(fixture.results("volume.trim")).containsExactly(AuditResult.REFUSED);
     system.setHealth("thin", HealthStatus.ok());
     assertThat(TrimRun.run(context(), weekly, List.of(home)).report().result())
         .isEqualTo(JobRunRecord.Result.DONE);

@@ -31,20 +31,20 @@ class SnapshotCopyRunTest {
 
   @TempDir Path directory;
 
-  private AgentFixture place;
+  private AgentFixture fixture;
   private InMemoryStorageSystem alpha;
   private InMemoryStorageSystem backup;
   private String home;
 
   @BeforeEach
   void twoHosts() throws IOException {
-    place = new AgentFixture(directory);
+    fixture = new AgentFixture(directory);
     alpha =
-        new InMemoryStorageSystem("alpha", place.time)
+        new InMemoryStorageSystem("alpha", fixture.time)
             .group("vg0", 100 * GIB)
             .thinPool("vg0", "thin", 50 * GIB, GIB);
     backup =
-        new InMemoryStorageSystem("backup", place.time)
+        new InMemoryStorageSystem("backup", fixture.time)
             .group("vg1", 100 * GIB)
             .thinPool("vg1", "copies", 20 * MIB, GIB);
     home = alpha.thinVolume("thin", "home", GIB);
@@ -53,7 +53,7 @@ class SnapshotCopyRunTest {
 
   @AfterEach
   void close() throws IOException {
-    place.close();
+    fixture.close();
   }
 
   private Volume snapshot(String name) throws StorageSystemException {
@@ -64,7 +64,7 @@ class SnapshotCopyRunTest {
 
   private SnapshotCopyRun run() {
     return new SnapshotCopyRun(
-        place.changes(), place.recorder(), ChangeAuthor.manual("uid:0", "anna", "local"));
+        fixture.changes(), fixture.recorder(), ChangeAuthor.manual("uid:0", "anna", "local"));
   }
 
   private SnapshotCopyRun.Job job(Volume snapshot) throws StorageSystemException {
@@ -99,7 +99,7 @@ class SnapshotCopyRunTest {
         .matches(Volume::isSnapshot)
         .matches(copy -> home.equals(copy.origin()));
 
-    place.time.pass(Duration.ofDays(1));
+    fixture.time.pass(Duration.ofDays(1));
     alpha.overwrite(home, new VolumeRange(MIB, MIB));
     var tuesday = snapshot("tuesday");
     var job = job(tuesday);
@@ -118,13 +118,13 @@ class SnapshotCopyRunTest {
         .as("only the last is held")
         .containsExactly("tuesday");
 
-    assertThat(place.results("snapshot.copy"))
+    assertThat(fixture.results("snapshot.copy"))
         .containsExactly(AuditResult.DONE, AuditResult.DRY_RUN, AuditResult.DONE);
-    assertThat(place.results("copy.begin")).containsExactly(AuditResult.DONE, AuditResult.DONE);
-    assertThat(place.records("volume.tag").getFirst().entry().reason())
+    assertThat(fixture.results("copy.begin")).containsExactly(AuditResult.DONE, AuditResult.DONE);
+    assertThat(fixture.records("volume.tag").getFirst().entry().reason())
         .startsWith("requested by anna: ");
-    assertThat(place.recorder().open("alpha")).isEmpty();
-    assertThat(place.recorder().open("backup")).isEmpty();
+    assertThat(fixture.recorder().open("alpha")).isEmpty();
+    assertThat(fixture.recorder().open("backup")).isEmpty();
   }
 
   private static boolean isHeld(Volume volume) {
@@ -176,7 +176,7 @@ class SnapshotCopyRunTest {
     assertThatThrownBy(() -> run().copy(job(monday), stopped))
         .isInstanceOf(StorageSystemException.Cancelled.class)
         .hasMessageContaining("the next attempt resumes");
-    assertThat(place.results("snapshot.copy")).containsExactly(AuditResult.FAILED);
+    assertThat(fixture.results("snapshot.copy")).containsExactly(AuditResult.FAILED);
     var copied = copy(monday);
     assertThat(copied.name()).isEqualTo("alpha.monday");
     assertThat(alpha.hasSameContent(monday.uuid(), backup, copied.volume())).isTrue();
@@ -202,7 +202,7 @@ class SnapshotCopyRunTest {
         .hasMessageContaining("run the command as root, or connect by ssh");
     assertThatThrownBy(() -> run().copy(throughHelper, ProgressMonitor.none()))
         .isInstanceOf(StorageSystemException.Refused.class);
-    assertThat(place.results("snapshot.copy"))
+    assertThat(fixture.results("snapshot.copy"))
         .containsExactly(AuditResult.REFUSED, AuditResult.REFUSED);
   }
 

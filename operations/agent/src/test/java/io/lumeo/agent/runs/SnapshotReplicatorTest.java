@@ -71,7 +71,7 @@ class SnapshotReplicatorTest {
 
   @TempDir Path directory;
 
-  private AgentFixture place;
+  private AgentFixture fixture;
   private Configuration configuration;
   private InMemoryStorageSystem source;
   private InMemoryStorageSystem backup;
@@ -83,13 +83,13 @@ class SnapshotReplicatorTest {
 
   @BeforeEach
   void begin() throws IOException {
-    place = new AgentFixture(directory);
+    fixture = new AgentFixture(directory);
     source =
-        new InMemoryStorageSystem("host", place.time)
+        new InMemoryStorageSystem("host", fixture.time)
             .group("vg0", 100 * GIB)
             .thinPool("vg0", "thin", 50 * GIB, GIB);
     backup =
-        new InMemoryStorageSystem("backup", place.time)
+        new InMemoryStorageSystem("backup", fixture.time)
             .group("vg1", 100 * GIB)
             .thinPool("vg1", "copies", 50 * GIB, GIB);
     home = source.thinVolume("thin", "home", GIB);
@@ -99,7 +99,7 @@ class SnapshotReplicatorTest {
   }
 
   private void configure(String policies) {
-    configuration = place.configure(BACKUP + policies);
+    configuration = fixture.configure(BACKUP + policies);
   }
 
   /// Simulates a process start.
@@ -112,18 +112,18 @@ class SnapshotReplicatorTest {
 
   private SequentialReplicator copying(InMemoryStorageSystem system) {
     return new SequentialReplicator(
-        place.on(AgentFixture.host(system)),
+        fixture.on(AgentFixture.host(system)),
         name -> Optional.of(name).filter("backup"::equals).map(_ -> AgentFixture.host(backup)));
   }
 
   private SnapshotScheduler protection(InMemoryStorageSystem system) throws IOException {
 
-    return new SnapshotScheduler(place.on(AgentFixture.host(system)));
+    return new SnapshotScheduler(fixture.on(AgentFixture.host(system)));
   }
 
   @AfterEach
   void end() throws IOException {
-    place.close();
+    fixture.close();
   }
 
   private void protect() throws Exception {
@@ -136,14 +136,14 @@ class SnapshotReplicatorTest {
   /// Replicates until nothing is pending.
   private Instant copy() throws Exception {
     var next = copying.round();
-    while (!next.isAfter(place.time.instant())) {
+    while (!next.isAfter(fixture.time.instant())) {
       next = copying.round();
     }
     return next;
   }
 
   private void nextDay() throws Exception {
-    place.time.pass(Duration.ofDays(1));
+    fixture.time.pass(Duration.ofDays(1));
     protect();
   }
 
@@ -161,26 +161,26 @@ class SnapshotReplicatorTest {
   @Test
   void aCopiedInstallationLeavesTheOriginalsCopiesUntilItAdoptsThem(@TempDir Path copied)
       throws Exception {
-    var database = place.state().database();
+    var database = fixture.state().database();
     var original =
         InstallationId.open(database, directory, new Random(1)).scope(AgentFixture.host(backup));
     var twin =
         InstallationId.open(database, copied, new Random(1)).scope(AgentFixture.host(backup));
     copying =
-        new SequentialReplicator(place.on(AgentFixture.host(source)), _ -> Optional.of(original));
+        new SequentialReplicator(fixture.on(AgentFixture.host(source)), _ -> Optional.of(original));
     protect();
     nextDay();
     copy();
     var first = copies().getFirst().uuid();
 
-    copying = new SequentialReplicator(place.on(AgentFixture.host(source)), _ -> Optional.of(twin));
-    protectionOfBackup = new SnapshotScheduler(place.on(twin));
+    copying = new SequentialReplicator(fixture.on(AgentFixture.host(source)), _ -> Optional.of(twin));
+    protectionOfBackup = new SnapshotScheduler(fixture.on(twin));
     for (int day = 0; day < 8; day++) {
       nextDay();
       copy();
     }
     assertThat(copies()).map(Volume::uuid).contains(first);
-    assertThat(place.problems().all())
+    assertThat(fixture.problems().all())
         .anyMatch(problem -> problem.detail().contains("second writer"));
 
     UnownedCopies.find(
@@ -202,7 +202,7 @@ class SnapshotReplicatorTest {
     int count = copies().size();
     backup.corrupt(damaged.uuid(), 0);
 
-    place.time.pass(Duration.ofDays(1));
+    fixture.time.pass(Duration.ofDays(1));
     copy();
 
     assertThat(copies())
@@ -210,21 +210,21 @@ class SnapshotReplicatorTest {
         .allMatch(copy ->
             source.hasSameContent(
                 VolumeTags.copySourceIn(copy.tags()).orElseThrow(), backup, copy.uuid()));
-    assertThat(place.problems().all())
+    assertThat(fixture.problems().all())
         .singleElement()
         .asString()
         .contains("differ from their source", damaged.name());
 
     backup.apply(backup.plan(new Change.Delete(damaged.uuid())), ProgressMonitor.none());
     copy();
-    assertThat(place.problems().all()).isEmpty();
+    assertThat(fixture.problems().all()).isEmpty();
   }
 
   /// The job that verifies the target host's own snapshots also verifies the replicated ones.
   @Test
   void copiesAreVerifiedOnTarget() throws Exception {
     configure(POLICY + COPIES + "        verification: {schedule: 0 4 * * *}\n");
-    var upkeep = new ScheduledMaintenance(place.on(AgentFixture.host(backup)));
+    var upkeep = new ScheduledMaintenance(fixture.on(AgentFixture.host(backup)));
     for (int day = 0; day < 3; day++) {
       nextDay();
       copy();
@@ -250,10 +250,10 @@ class SnapshotReplicatorTest {
     assertThat(newest.name()).isEqualTo("host.home-p-20260309T023000Z");
     assertThat(newest.origin()).isEqualTo(home);
     assertThat(held()).containsExactly("home-p-20260309T023000Z");
-    assertThat(place.runs().handledUpTo(RecurringHostJob.copy(ID), "host", Instant.MAX))
+    assertThat(fixture.runs().handledUpTo(RecurringHostJob.copy(ID), "host", Instant.MAX))
         .isEqualTo(newest.createdAt());
-    assertThat(place.problems().all()).isEmpty();
-    var trashed = place.records("snapshot.delete").getFirst().entry();
+    assertThat(fixture.problems().all()).isEmpty();
+    var trashed = fixture.records("snapshot.delete").getFirst().entry();
     assertThat(trashed.actor()).isEqualTo("policy:" + ID);
     assertThat(trashed.reason()).contains("past the 5 daily that are kept");
   }
@@ -284,24 +284,24 @@ class SnapshotReplicatorTest {
     var pauses = new ArrayList<Long>();
     for (int attempt = 0; attempt < 8; attempt++) {
       var next = copy();
-      pauses.add(Duration.between(place.time.instant(), next).toMinutes());
+      pauses.add(Duration.between(fixture.time.instant(), next).toMinutes());
       assertThat(copying.round()).as("nobody is asked in the meantime").isEqualTo(next);
-      place.time.passUntil(next);
+      fixture.time.passUntil(next);
     }
     assertThat(pauses).containsExactly(1L, 2L, 4L, 8L, 16L, 32L, 60L, 60L);
-    assertThat(place.problems().of("host"))
+    assertThat(fixture.problems().of("host"))
         .singleElement()
         .matches(problem -> problem.code() == ProblemCode.COPY_FAILED)
         .matches(problem -> problem.subject().equals(ID))
         .matches(problem -> problem.detail().equals("backup does not answer"));
-    assertThat(SnapshotCopyStatus.of(place.runs(), configuration.policies().getFirst(), "host"))
+    assertThat(SnapshotCopyStatus.of(fixture.runs(), configuration.policies().getFirst(), "host"))
         .as("alerts and reports hear of it, though it was never reached")
         .singleElement()
         .matches(standing -> standing.upTo() == null);
     backup.reliable();
     copy();
     assertThat(copies()).hasSize(1);
-    assertThat(place.problems().all()).isEmpty();
+    assertThat(fixture.problems().all()).isEmpty();
   }
 
   @Test
@@ -312,7 +312,7 @@ class SnapshotReplicatorTest {
     nextDay();
     copy();
     assertThat(copies()).hasSize(2);
-    assertThat(place.problems().of("host"))
+    assertThat(fixture.problems().of("host"))
         .singleElement()
         .extracting(Problem::detail)
         .asString()
@@ -335,11 +335,11 @@ class SnapshotReplicatorTest {
     assertThat(held()).isEmpty();
     assertThat(half()).isEmpty();
     assertThat(copies()).as("copies are for a person to delete").hasSize(1);
-    assertThat(place.records("snapshot.release").getFirst().entry().reason())
+    assertThat(fixture.records("snapshot.release").getFirst().entry().reason())
         .contains("is no longer held by p.on.backup: policy p is no longer copied to that target");
     assertThat(RetentionRun.orphanedSnapshots(backup.contents(), configuration.policyIds()))
         .containsOnlyKeys(ID);
-    assertThat(place.problems().all()).isEmpty();
+    assertThat(fixture.problems().all()).isEmpty();
   }
 
   @Test
@@ -356,7 +356,7 @@ class SnapshotReplicatorTest {
   /// Drops the connection during a transfer.
   private void cutInTheMiddle() throws Exception {
     source.overwrite(home, new VolumeRange(0, 1 << 20));
-    place.time.pass(Duration.ofDays(1));
+    fixture.time.pass(Duration.ofDays(1));
     protect();
     var random =
         new Random() {
@@ -397,7 +397,7 @@ class SnapshotReplicatorTest {
         copyBadly(random);
       } else if (day % 6 == 0) {
         settle();
-        place.time.pass(Duration.ofHours(1)); // deferred transfers are retried
+        fixture.time.pass(Duration.ofHours(1)); // deferred transfers are retried
         copy();
         protect();
         expectDesiredCopies(made);
@@ -409,8 +409,8 @@ class SnapshotReplicatorTest {
             .filter(Change.CompleteCopy.class::isInstance)
             .toList();
     assertThat(completed).hasSizeGreaterThan(110).doesNotHaveDuplicates();
-    assertThat(place.isIntact()).isTrue();
-    assertThat(place.results("snapshot.copy")).contains(AuditResult.FAILED, AuditResult.DONE);
+    assertThat(fixture.isIntact()).isTrue();
+    assertThat(fixture.results("snapshot.copy")).contains(AuditResult.FAILED, AuditResult.DONE);
   }
 
   private void copyBadly(Random random) throws Exception {
@@ -420,7 +420,7 @@ class SnapshotReplicatorTest {
     try {
       copying.round();
     } catch (InMemoryStorageSystem.Crash crash) {
-      place.restart();
+      fixture.restart();
       start();
     } catch (StorageSystemException | RuntimeException failure) {
       assertThat(failure).hasMessageNotContaining("null"); // the agent loop reports it
@@ -432,7 +432,7 @@ class SnapshotReplicatorTest {
 
   private void settle() throws Exception {
     for (var system : List.of(source, backup)) {
-      assertThat(new InterruptedPlanRecovery(AgentFixture.host(system), place.state()).recover())
+      assertThat(new InterruptedPlanRecovery(AgentFixture.host(system), fixture.state()).recover())
           .isTrue();
     }
   }
@@ -452,7 +452,7 @@ class SnapshotReplicatorTest {
     assertThat(there).isEqualTo(wanted);
     assertThat(half()).isEmpty();
     assertThat(held()).hasSize(1);
-    assertThat(place.problems().all()).isEmpty();
+    assertThat(fixture.problems().all()).isEmpty();
   }
 
   /// A reference implementation that keeps the newest snapshot of each of the last `count` days or
@@ -474,7 +474,7 @@ class SnapshotReplicatorTest {
   @Test
   void aCopyThatWasMadeWritableIsReleasedAndCopiedAgain() throws Exception {
     protect();
-    place.time.pass(Duration.ofDays(1));
+    fixture.time.pass(Duration.ofDays(1));
     protect();
     copy();
     var used = backup.contents().volumes().getFirst().uuid();

@@ -62,7 +62,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// End-to-end tests of scheduled snapshots and retention on one host.
 class SnapshotSchedulerTest {
   @TempDir Path directory;
-  private AgentFixture place;
+  private AgentFixture fixture;
   private InMemoryStorageSystem system;
   private String home;
   private String mail;
@@ -73,8 +73,8 @@ class SnapshotSchedulerTest {
 
   @BeforeEach
   void open() throws IOException {
-    place = new AgentFixture(directory);
-    system = new InMemoryStorageSystem("host", place.time).group("vg0", 100 * GIB);
+    fixture = new AgentFixture(directory);
+    system = new InMemoryStorageSystem("host", fixture.time).group("vg0", 100 * GIB);
     system.thinPool("vg0", "thin", 50 * GIB, GIB);
     home = system.thinVolume("thin", "home", 10 * GIB);
     mail = system.thinVolume("thin", "mail", 10 * GIB);
@@ -82,7 +82,7 @@ class SnapshotSchedulerTest {
 
   @AfterEach
   void close() throws IOException {
-    place.close();
+    fixture.close();
   }
 
   private ManagedHost host() {
@@ -114,7 +114,7 @@ class SnapshotSchedulerTest {
     return new SnapshotScheduler(
         new JobRunContext(
             host,
-            place.state(),
+            fixture.state(),
             ForecastSource.none(),
             () -> clockMoved,
             inspected,
@@ -122,7 +122,7 @@ class SnapshotSchedulerTest {
   }
 
   private List<ResolvedPolicy> policies(String policies) {
-    return place.configure("policies:\n" + policies).policies().stream()
+    return fixture.configure("policies:\n" + policies).policies().stream()
         .map(ResolvedPolicy::of)
         .toList();
   }
@@ -150,7 +150,7 @@ class SnapshotSchedulerTest {
   }
 
   private void at(String instant) {
-    place.time.passUntil(Instant.parse(instant));
+    fixture.time.passUntil(Instant.parse(instant));
   }
 
   @Test
@@ -172,7 +172,7 @@ class SnapshotSchedulerTest {
           assertThat(SnapshotTags.run(snapshot.tags()))
               .isEqualTo(new PolicyRunKey("nightly", Instant.parse("2026-03-02T01:00:00Z")));
         });
-    assertThat(place.runs().lastSuccess(RecurringHostJob.snapshot("nightly"), "host"))
+    assertThat(fixture.runs().lastSuccess(RecurringHostJob.snapshot("nightly"), "host"))
         .get()
         .satisfies(run -> {
           assertThat(run.scheduledAt()).isEqualTo("2026-03-02T01:00:00Z");
@@ -201,9 +201,9 @@ class SnapshotSchedulerTest {
         .filteredOn(snapshot -> !VolumeTags.hasPolicy(snapshot.tags()))
         .extracting(Volume::uuid)
         .containsExactlyInAnyOrderElementsOf(uuids);
-    assertThat(place.results("snapshot.release"))
+    assertThat(fixture.results("snapshot.release"))
         .containsExactly(AuditResult.DONE, AuditResult.DONE);
-    assertThat(place.records("snapshot.release").getFirst().entry().reason())
+    assertThat(fixture.records("snapshot.release").getFirst().entry().reason())
         .contains("warning: wanted was renamed or made writable");
   }
 
@@ -258,18 +258,18 @@ class SnapshotSchedulerTest {
     protection().round(terms);
     at("2026-03-02T01:00:00Z");
     protection().round(terms);
-    place.restart();
+    fixture.restart();
     protection().round(terms);
     assertThat(names()).hasSize(1);
 
     at("2026-03-06T05:00:00Z");
-    place.restart();
+    fixture.restart();
     protection().round(terms);
 
     assertThat(names())
         .containsExactly("home-nightly-20260302T010000Z", "home-nightly-20260306T010000Z");
-    assertThat(place.runs().skipped(RecurringHostJob.snapshot("nightly"), "host")).isEqualTo(3);
-    assertThat(place.records("snapshot.skip"))
+    assertThat(fixture.runs().skipped(RecurringHostJob.snapshot("nightly"), "host")).isEqualTo(3);
+    assertThat(fixture.records("snapshot.skip"))
         .singleElement()
         .satisfies(one -> {
           assertThat(one.entry().result()).isEqualTo(AuditResult.REFUSED);
@@ -281,7 +281,7 @@ class SnapshotSchedulerTest {
   void deletedSnapshotStaysInTrashForConfiguredTime() throws Exception {
     var terms = nightly();
     var protection = protection();
-    place.configure("trash: {thin: 3h, classic: 0s}");
+    fixture.configure("trash: {thin: 3h, classic: 0s}");
     runNightly(protection, terms, 5);
     var until =
         system.inventory().volumes().stream()
@@ -301,12 +301,12 @@ class SnapshotSchedulerTest {
             "home-nightly-20260304T010000Z",
             "home-nightly-20260305T010000Z",
             "home-nightly-20260306T010000Z");
-    assertThat(place.results("snapshot.delete"))
+    assertThat(fixture.results("snapshot.delete"))
         .containsExactly(AuditResult.DONE, AuditResult.DONE);
-    assertThat(place.records("snapshot.delete").getFirst().entry().reason())
+    assertThat(fixture.records("snapshot.delete").getFirst().entry().reason())
         .contains("day 2026-03-02 is past the 3 daily that are kept");
-    assertThat(place.results("trash.purge")).containsExactly(AuditResult.DONE);
-    assertThat(place.runs().last(RecurringHostJob.retention("nightly"), "host"))
+    assertThat(fixture.results("trash.purge")).containsExactly(AuditResult.DONE);
+    assertThat(fixture.runs().last(RecurringHostJob.retention("nightly"), "host"))
         .get()
         .matches(JobRunRecord::succeeded);
     at("2026-03-07T00:59:00Z");
@@ -322,12 +322,12 @@ class SnapshotSchedulerTest {
     assertThat(thrownAway).isEqualTo(1);
     system.write(mail, 40 * GIB);
     protection.round(terms);
-    assertThat(place.results("trash.purge")).as("at 80 % it has its time").hasSize(1);
+    assertThat(fixture.results("trash.purge")).as("at 80 % it has its time").hasSize(1);
 
     system.write(mail, 8 * GIB);
     protection.round(terms);
-    assertThat(place.results("trash.purge")).hasSize(2);
-    assertThat(place.records("trash.purge").getLast().entry().reason())
+    assertThat(fixture.results("trash.purge")).hasSize(2);
+    assertThat(fixture.records("trash.purge").getLast().entry().reason())
         .contains("early because its pool is nearly full");
     assertThat(names()).as("what is wanted stays").hasSize(3);
 
@@ -335,7 +335,7 @@ class SnapshotSchedulerTest {
     system.apply(
         system.plan(new Change.Trash(removed, Duration.ofDays(7))), ProgressMonitor.none());
     protection.round(terms);
-    assertThat(place.results("trash.purge")).as("who removed it was told of a week").hasSize(2);
+    assertThat(fixture.results("trash.purge")).as("who removed it was told of a week").hasSize(2);
   }
 
   @Test
@@ -354,7 +354,7 @@ class SnapshotSchedulerTest {
     var before = system.inventory();
     system.apply(system.plan(new Change.RestoreFromTrash(uuids.getLast())), ProgressMonitor.none());
 
-    new TrashPurger(place.on(host())).run(before, place.time.instant());
+    new TrashPurger(fixture.on(host())).run(before, fixture.time.instant());
 
     assertThat(names()).containsExactly("wanted");
   }
@@ -372,7 +372,7 @@ class SnapshotSchedulerTest {
         .satisfies(line ->
             assertThat(line.result().message())
                 .isEqualTo("would take the thin snapshot home-nightly-20260305T010000Z"));
-    var gone = new RetentionRun(place.on(host(), true)).runAfter(dry, terms.getFirst());
+    var gone = new RetentionRun(fixture.on(host(), true)).runAfter(dry, terms.getFirst());
     assertThat(gone.lines())
         .as("it goes because of the new one")
         .extracting(JobRunReport.Line::object)
@@ -385,7 +385,7 @@ class SnapshotSchedulerTest {
 
   private JobRunReport run(
       boolean isDry, ResolvedPolicy terms, PolicyRunKey key, Set<String> volumes) throws Exception {
-    return new SnapshotPolicyRun(place.on(host(), isDry), terms, key.scheduledAt())
+    return new SnapshotPolicyRun(fixture.on(host(), isDry), terms, key.scheduledAt())
         .run(new TreeSet<>(volumes), system.basicInventory());
   }
 
@@ -394,7 +394,7 @@ class SnapshotSchedulerTest {
     var protection = protection();
     var terms = nightly();
     protection.round(terms);
-    var restores = new SnapshotOperations(place.changes(), place.recorder(), "uid:0", "local");
+    var restores = new SnapshotOperations(fixture.changes(), fixture.recorder(), "uid:0", "local");
     for (var day = 2; day <= 9; day++) {
       at("2026-03-0%dT01:00:00Z".formatted(day));
       protection.round(terms);
@@ -411,10 +411,10 @@ class SnapshotSchedulerTest {
     assertThat(restores.release(host(), snapshots().getFirst(), "audit-2026").isSuccess()).isTrue();
     system.setOpen(snapshots().get(1).uuid(), false);
     inspected.clear();
-    place.time.pass(Duration.ofHours(1));
+    fixture.time.pass(Duration.ofHours(1));
     protection.round(terms);
     assertThat(names()).hasSize(3);
-    assertThat(place.results("snapshot.hold")).containsExactly(AuditResult.DONE);
+    assertThat(fixture.results("snapshot.hold")).containsExactly(AuditResult.DONE);
     assertThat(restores.hold(host(), snapshots().getFirst(), "no way!"))
         .isInstanceOf(JobActionResult.Refused.class);
   }
@@ -457,7 +457,7 @@ class SnapshotSchedulerTest {
       at("2026-03-0%dT01:00:00Z".formatted(day));
       protection.round(nightly());
     }
-    assertThat(place.runs().selected(RecurringHostJob.snapshot("nightly"), "host")).hasValue(1);
+    assertThat(fixture.runs().selected(RecurringHostJob.snapshot("nightly"), "host")).hasValue(1);
     assertThat(names()).hasSize(3);
 
     var renamed =
@@ -478,8 +478,8 @@ class SnapshotSchedulerTest {
 
     assertThat(names())
         .containsExactly("home-nightly-20260303T010000Z", "home-nightly-20260304T010000Z");
-    assertThat(place.runs().selected(RecurringHostJob.snapshot("nightly"), "host")).hasValue(0);
-    assertThat(place.results("snapshot.delete")).containsExactly(AuditResult.DONE);
+    assertThat(fixture.runs().selected(RecurringHostJob.snapshot("nightly"), "host")).hasValue(0);
+    assertThat(fixture.results("snapshot.delete")).containsExactly(AuditResult.DONE);
   }
 
   @Test
@@ -495,7 +495,7 @@ class SnapshotSchedulerTest {
     assertThat(names()).hasSize(5);
 
     clockMoved = Duration.ZERO;
-    place.time.pass(Duration.ofHours(1));
+    fixture.time.pass(Duration.ofHours(1));
     protection.round(terms);
     assertThat(names()).hasSize(3);
   }
@@ -523,15 +523,15 @@ class SnapshotSchedulerTest {
 
     assertThat(hooks).containsExactly("/bin/one", "/bin/fails", "/bin/fails", "/bin/last");
     assertThat(snapshots()).isEmpty();
-    assertThat(place.results("hook.before")).containsExactly(AuditResult.DONE, AuditResult.FAILED);
-    assertThat(place.problems().of("host"))
+    assertThat(fixture.results("hook.before")).containsExactly(AuditResult.DONE, AuditResult.FAILED);
+    assertThat(fixture.problems().of("host"))
         .singleElement()
         .satisfies(problem -> {
           assertThat(problem.code()).isEqualTo(ProblemCode.SNAPSHOT_RUN_FAILED);
           assertThat(problem.detail()).contains("hook /bin/fails exited with status 3: not now");
         });
     assertThat(
-            place
+            fixture
                 .runs()
                 .last(RecurringHostJob.snapshot("hooked"), "host")
                 .orElseThrow()
@@ -546,7 +546,7 @@ class SnapshotSchedulerTest {
     assertThat(runWithDomain("", "name: '*'")).isEmpty();
     assertThat(virshCalls()).containsExactly("dumpxml", "domstate", "domfsfreeze", "domfsthaw");
     assertThat(snapshots()).hasSize(2);
-    assertThat(place.results("hook.freeze")).containsExactly(AuditResult.DONE);
+    assertThat(fixture.results("hook.freeze")).containsExactly(AuditResult.DONE);
   }
 
   @Test
@@ -576,7 +576,7 @@ class SnapshotSchedulerTest {
     assertThat(runWithDomain("domfsthaw) echo Thawed 0 filesystems ;;", "name: '*'"))
         .contains("was thawed before the snapshots were complete");
     assertThat(snapshots()).isEmpty();
-    assertThat(place.results("hook.freeze")).containsExactly(AuditResult.FAILED);
+    assertThat(fixture.results("hook.freeze")).containsExactly(AuditResult.FAILED);
   }
 
   @Test
@@ -607,8 +607,8 @@ class SnapshotSchedulerTest {
     var thaw = "domfsthaw) test -e $0.answers || exit 1; echo Thawed 2 filesystems ;;";
     var scheduler = protection(hostWithVirsh(thaw));
 
-    assertThat(scheduler.round(terms)).isEqualTo(place.time.instant().plusSeconds(60));
-    assertThat(place.problems().of("host"))
+    assertThat(scheduler.round(terms)).isEqualTo(fixture.time.instant().plusSeconds(60));
+    assertThat(fixture.problems().of("host"))
         .singleElement()
         .satisfies(it -> assertThat(it.detail()).contains("domain web may still be frozen"));
     assertThat(snapshots()).isEmpty();
@@ -616,7 +616,7 @@ class SnapshotSchedulerTest {
     Files.createFile(directory.resolve("virsh.answers"));
     scheduler.round(terms);
     assertThat(virshCalls()).startsWith("domstate", "domfsthaw", "domstate", "domfsthaw");
-    assertThat(place.problems().of("host")).isEmpty();
+    assertThat(fixture.problems().of("host")).isEmpty();
     assertThat(snapshots()).hasSize(2);
   }
 
@@ -629,7 +629,7 @@ class SnapshotSchedulerTest {
     assertThat(virshCalls()).endsWith("domfsfreeze", "domfsthaw");
     assertThat(snapshots())
         .extracting(Volume::createdAt)
-        .containsExactly(place.time.instant(), place.time.instant());
+        .containsExactly(fixture.time.instant(), fixture.time.instant());
   }
 
   /// Leaves a run of a policy with a domain in progress, with a complete group.
@@ -637,10 +637,10 @@ class SnapshotSchedulerTest {
     var terms = domainPolicy("name: '*'");
     protection().round(terms);
     at("2026-03-02T01:00:00Z");
-    var scheduled = place.time.instant();
-    place.runs().begin(RecurringHostJob.snapshot("web"), "host", scheduled, scheduled, scheduled);
+    var scheduled = fixture.time.instant();
+    fixture.runs().begin(RecurringHostJob.snapshot("web"), "host", scheduled, scheduled, scheduled);
     var context =
-        new JobRunContext(hostWithVirsh(""), place.state(), ForecastSource.none(), () -> false);
+        new JobRunContext(hostWithVirsh(""), fixture.state(), ForecastSource.none(), () -> false);
     new SnapshotPolicyRun(context, terms.getFirst(), scheduled)
         .run(List.of(home, mail), system.inventory());
     assertThat(snapshots()).hasSize(2);
@@ -655,7 +655,7 @@ class SnapshotSchedulerTest {
     protection().round(terms);
     at("2026-03-02T01:00:00Z");
     protection(hostWithVirsh(cases)).round(terms);
-    return String.join("; ", place.problems().of("host").stream().map(it -> it.detail()).toList());
+    return String.join("; ", fixture.problems().of("host").stream().map(it -> it.detail()).toList());
   }
 
   private List<ResolvedPolicy> domainPolicy(String selector) throws Exception {
@@ -771,7 +771,7 @@ class SnapshotSchedulerTest {
     protection().round(together());
     assertThat(names())
         .containsExactly("home-pair-20260302T010000Z", "mail-pair-20260302T010000Z", taken.name());
-    assertThat(place.records("snapshot.purge").getLast().entry().reason())
+    assertThat(fixture.records("snapshot.purge").getLast().entry().reason())
         .contains("its group is not complete: vg0/mail failed");
   }
 
@@ -816,7 +816,7 @@ class SnapshotSchedulerTest {
     assertThat(names()).containsExactly("home-pair-20260302T010000Z", "mail-pair-20260302T010000Z");
     assertThat(SnapshotTags.isCompleteGroup(snapshots().stream().map(Volume::tags).toList()))
         .isTrue();
-    assertThat(place.records("snapshot.create").getLast().entry().targets())
+    assertThat(fixture.records("snapshot.create").getLast().entry().targets())
         .containsExactly(home, mail);
   }
 
@@ -825,17 +825,17 @@ class SnapshotSchedulerTest {
     var terms = together();
     protection().round(terms);
     at("2026-03-02T01:00:00Z");
-    var scheduled = place.time.instant();
-    place.runs().begin(RecurringHostJob.snapshot("pair"), "host", scheduled, scheduled, scheduled);
+    var scheduled = fixture.time.instant();
+    fixture.runs().begin(RecurringHostJob.snapshot("pair"), "host", scheduled, scheduled, scheduled);
     run(false, terms.getFirst(), new PolicyRunKey("pair", scheduled), Set.of(home));
     var trash = new Change.Trash(snapshots().getFirst().uuid(), Duration.ZERO);
     system.apply(system.plan(trash), ProgressMonitor.none());
-    place.restart();
+    fixture.restart();
     protection().round(terms);
 
     assertThat(names()).containsExactly("home-pair-20260302T010000Z", "mail-pair-20260302T010000Z");
     assertThat(
-            place.runs().last(RecurringHostJob.snapshot("pair"), "host").orElseThrow().succeeded())
+            fixture.runs().last(RecurringHostJob.snapshot("pair"), "host").orElseThrow().succeeded())
         .isTrue();
   }
 
@@ -844,33 +844,33 @@ class SnapshotSchedulerTest {
     var terms = together();
     protection().round(terms);
     at("2026-03-02T01:00:00Z");
-    var scheduled = place.time.instant();
-    place.runs().begin(RecurringHostJob.snapshot("pair"), "host", scheduled, scheduled, scheduled);
+    var scheduled = fixture.time.instant();
+    fixture.runs().begin(RecurringHostJob.snapshot("pair"), "host", scheduled, scheduled, scheduled);
     run(false, terms.getFirst(), new PolicyRunKey("pair", scheduled), Set.of(home, mail));
     system.apply(
         system.plan(new Change.Trash(snapshots().getLast().uuid(), Duration.ZERO)),
         ProgressMonitor.none());
-    place.restart();
+    fixture.restart();
     at("2026-03-02T01:20:00Z");
     protection().round(terms);
 
     assertThat(names()).containsExactly("home-pair-20260302T010000Z", "mail-pair-20260302T010000Z");
-    assertThat(snapshots()).extracting(Volume::createdAt).containsOnly(place.time.instant());
+    assertThat(snapshots()).extracting(Volume::createdAt).containsOnly(fixture.time.instant());
     assertThat(
-            place.runs().last(RecurringHostJob.snapshot("pair"), "host").orElseThrow().succeeded())
+            fixture.runs().last(RecurringHostJob.snapshot("pair"), "host").orElseThrow().succeeded())
         .isTrue();
   }
 
   @Test
   void aRunThatFailsLeavesTheGroupOfAnotherRunOfTheSameSecond() throws Exception {
     var policy = together().getFirst();
-    var now = place.time.instant();
+    var now = fixture.time.instant();
     var seenByBoth = system.basicInventory();
     run(false, policy, new PolicyRunKey("pair", now), Set.of(home, mail));
     var group = names();
 
     var late =
-        new SnapshotPolicyRun(place.on(host()), policy, now).run(List.of(home, mail), seenByBoth);
+        new SnapshotPolicyRun(fixture.on(host()), policy, now).run(List.of(home, mail), seenByBoth);
 
     assertThat(late.result()).isEqualTo(JobRunRecord.Result.REFUSED);
     assertThat(names()).hasSize(2).isEqualTo(group);
@@ -879,7 +879,7 @@ class SnapshotSchedulerTest {
   @Test
   void aNewRunLeavesHalfAGroupToTheRunThatIsMakingIt() throws Exception {
     var policy = together().getFirst();
-    var now = place.time.instant();
+    var now = fixture.time.instant();
     run(false, policy, new PolicyRunKey("pair", now), Set.of(home, mail));
     var notYetMade = snapshots().getLast();
     system.apply(system.plan(new Change.Delete(notYetMade.uuid())), ProgressMonitor.none());
@@ -896,11 +896,11 @@ class SnapshotSchedulerTest {
   void completeGroupIsKeptDespiteSelectionChanges() throws Exception {
     protection().round(together());
     at("2026-03-02T01:00:00Z");
-    var scheduled = place.time.instant();
-    place.runs().begin(RecurringHostJob.snapshot("pair"), "host", scheduled, scheduled, scheduled);
+    var scheduled = fixture.time.instant();
+    fixture.runs().begin(RecurringHostJob.snapshot("pair"), "host", scheduled, scheduled, scheduled);
     run(false, together().getFirst(), new PolicyRunKey("pair", scheduled), Set.of(home, mail));
     var made = snapshots();
-    place.restart();
+    fixture.restart();
     at("2026-03-02T01:20:00Z");
     system.thinVolume("thin", "late", GIB);
     protection()
@@ -918,7 +918,7 @@ class SnapshotSchedulerTest {
 
     assertThat(snapshots()).isEqualTo(made);
     assertThat(
-            place.runs().last(RecurringHostJob.snapshot("pair"), "host").orElseThrow().succeeded())
+            fixture.runs().last(RecurringHostJob.snapshot("pair"), "host").orElseThrow().succeeded())
         .isTrue();
   }
 
@@ -973,7 +973,7 @@ class SnapshotSchedulerTest {
 
     assertThat(names()).isEmpty();
     assertThat(hooks).isEmpty();
-    assertThat(place.results("snapshot.create"))
+    assertThat(fixture.results("snapshot.create"))
         .containsExactly(AuditResult.REFUSED, AuditResult.REFUSED);
   }
 
@@ -1010,8 +1010,8 @@ class SnapshotSchedulerTest {
           assertThat(snapshot.data().sizeBytes()).isEqualTo(GIB);
           assertThat(snapshot.origin()).isEqualTo(raw);
         });
-    assertThat(place.results("snapshot.create").getLast()).isEqualTo(AuditResult.REFUSED);
-    assertThat(place.records("snapshot.create").getLast().entry().reason())
+    assertThat(fixture.results("snapshot.create").getLast()).isEqualTo(AuditResult.REFUSED);
+    assertThat(fixture.records("snapshot.create").getLast().entry().reason())
         .contains("raw has 2 classic snapshots");
   }
 
@@ -1034,18 +1034,18 @@ class SnapshotSchedulerTest {
     protection().round(policies(rules.formatted("refuse")));
     assertThat(snapshots()).isEmpty();
     assertThat(hooks).isEmpty();
-    assertThat(place.records("snapshot.create").getFirst().entry())
+    assertThat(fixture.records("snapshot.create").getFirst().entry())
         .satisfies(entry -> {
           assertThat(entry.result()).isEqualTo(AuditResult.REFUSED);
           assertThat(entry.reason()).contains("in pool thin");
         });
-    assertThat(place.problems().of("host"))
+    assertThat(fixture.problems().of("host"))
         .anyMatch(problem -> problem.code() == ProblemCode.SNAPSHOT_RUN_FAILED);
 
     at("2026-03-01T14:00:00Z");
     protection().round(policies(rules.formatted("warn")));
     assertThat(snapshots()).hasSize(1);
-    assertThat(place.records("snapshot.create").getLast().entry().reason())
+    assertThat(fixture.records("snapshot.create").getLast().entry().reason())
         .contains("warning: in pool thin");
   }
 
@@ -1077,7 +1077,7 @@ class SnapshotSchedulerTest {
 
     assertThat(snapshots()).hasSize(3);
     assertThat(hooks).containsExactly("/bin/stop");
-    assertThat(place.results("snapshot.create"))
+    assertThat(fixture.results("snapshot.create"))
         .containsExactly(
             AuditResult.REFUSED,
             AuditResult.REFUSED,
@@ -1150,7 +1150,7 @@ class SnapshotSchedulerTest {
           }
         };
     return SnapshotCreationDecision.of(
-        new JobRunContext(host(), place.state(), forecasts, () -> false),
+        new JobRunContext(host(), fixture.state(), forecasts, () -> false),
         terms,
         new PolicyRunKey("p", Instant.parse("2026-03-02T01:00:00Z")),
         SnapshotIndex.of(inventory),
@@ -1199,8 +1199,8 @@ class SnapshotSchedulerTest {
     // No space was freed, so deletion continued to the minimum of 2 and the snapshot was then
     // rejected.
     assertThat(names()).hasSize(2).first().isEqualTo("home-nightly-20260304T010000Z");
-    assertThat(place.results("snapshot.purge")).containsExactly(AuditResult.DONE, AuditResult.DONE);
-    assertThat(place.records("snapshot.create").getLast().entry().reason())
+    assertThat(fixture.results("snapshot.purge")).containsExactly(AuditResult.DONE, AuditResult.DONE);
+    assertThat(fixture.records("snapshot.create").getLast().entry().reason())
         .contains("no snapshot can be deleted");
 
     var dry =
@@ -1221,7 +1221,7 @@ class SnapshotSchedulerTest {
     assertThatThrownBy(() -> protection().round(terms))
         .isInstanceOf(StorageSystemException.Unreachable.class);
     system.reliable();
-    place.time.pass(Duration.ofMinutes(10));
+    fixture.time.pass(Duration.ofMinutes(10));
     protection().round(terms);
 
     assertThat(names()).containsExactly("home-nightly-20260302T010000Z");
@@ -1257,14 +1257,14 @@ class SnapshotSchedulerTest {
             }));
     assertThatThrownBy(() -> protection(crashing).round(terms)).isInstanceOf(AssertionError.class);
     assertThat(names()).hasSize(2);
-    assertThat(place.runs().inProgress("host")).hasSize(1);
-    place.restart();
+    assertThat(fixture.runs().inProgress("host")).hasSize(1);
+    fixture.restart();
     hooks.clear();
     protection().round(terms);
 
     assertThat(names()).hasSize(2);
-    assertThat(place.runs().inProgress("host")).isEmpty();
-    assertThat(place.runs().latest(RecurringHostJob.snapshot("two"), "host", 9)).hasSize(1);
+    assertThat(fixture.runs().inProgress("host")).isEmpty();
+    assertThat(fixture.runs().latest(RecurringHostJob.snapshot("two"), "host", 9)).hasSize(1);
     // The paused application is resumed even though no snapshot remained to be taken.
     assertThat(hooks).containsExactly("/bin/go");
   }
@@ -1285,14 +1285,14 @@ class SnapshotSchedulerTest {
     protection().round(terms);
     var scheduled = Instant.parse("2026-03-02T01:00:00Z");
     at("2026-03-02T01:00:00Z");
-    place.runs().begin(task, "host", scheduled, place.time.instant(), scheduled);
+    fixture.runs().begin(task, "host", scheduled, fixture.time.instant(), scheduled);
     var protection = protection();
     var seen = system.inventory();
     system.unreliable(new Random(1), 1, EnumSet.of(InjectedFault.IS_NOT_REACHED));
     for (var minute = 0; minute < 5; minute++) {
       assertThatThrownBy(() -> protection.round(terms, seen))
           .isInstanceOf(StorageSystemException.class);
-      place.time.pass(Duration.ofMinutes(1));
+      fixture.time.pass(Duration.ofMinutes(1));
     }
     assertThat(hooks).containsExactly("/bin/go");
 
@@ -1324,7 +1324,7 @@ class SnapshotSchedulerTest {
             }));
     assertThatThrownBy(() -> protection(stopped).round(terms))
         .isInstanceOf(InterruptedException.class);
-    assertThat(place.records("hook.before"))
+    assertThat(fixture.records("hook.before"))
         .singleElement()
         .satisfies(record -> {
           assertThat(record.entry().result()).isEqualTo(AuditResult.FAILED);
@@ -1342,7 +1342,7 @@ class SnapshotSchedulerTest {
     }
     assertThat(names()).hasSize(6);
     isStopping = false;
-    place.time.pass(Duration.ofHours(2));
+    fixture.time.pass(Duration.ofHours(2));
     protection().round(terms);
     assertThat(names()).hasSize(3);
   }
@@ -1364,22 +1364,22 @@ class SnapshotSchedulerTest {
     protection().round(terms);
     var scheduled = Instant.parse("2026-03-02T01:00:00Z");
     at("2026-03-02T01:00:00Z");
-    place.runs().begin(task, "host", scheduled, place.time.instant(), scheduled);
+    fixture.runs().begin(task, "host", scheduled, fixture.time.instant(), scheduled);
     at("2026-03-02T05:00:00Z");
     protection().round(terms);
 
     assertThat(names()).isEmpty();
     assertThat(hooks).containsExactly("/bin/go");
-    assertThat(place.runs().last(task, "host").orElseThrow().end().orElseThrow())
+    assertThat(fixture.runs().last(task, "host").orElseThrow().end().orElseThrow())
         .satisfies(end -> {
           assertThat(end.result()).isEqualTo(JobRunRecord.Result.FAILED);
           assertThat(end.detail()).contains("too late to resume");
         });
 
-    place.runs().begin(RecurringHostJob.snapshot("gone"), "host", scheduled, scheduled, scheduled);
+    fixture.runs().begin(RecurringHostJob.snapshot("gone"), "host", scheduled, scheduled, scheduled);
     protection().round(terms);
     assertThat(
-            place
+            fixture
                 .runs()
                 .last(RecurringHostJob.snapshot("gone"), "host")
                 .orElseThrow()
@@ -1398,15 +1398,15 @@ class SnapshotSchedulerTest {
     var failing = new FailingTrash(system);
     at("2026-03-05T01:00:00Z");
     protection(AgentFixture.host(failing)).round(terms);
-    assertThat(place.problems().of("host"))
+    assertThat(fixture.problems().of("host"))
         .singleElement()
         .satisfies(
             problem -> assertThat(problem.code()).isEqualTo(ProblemCode.SNAPSHOT_CLEAN_UP_FAILED));
     assertThat(names()).hasSize(4);
 
-    place.time.pass(Duration.ofHours(1));
+    fixture.time.pass(Duration.ofHours(1));
     protection.round(terms);
-    assertThat(place.problems().of("host")).isEmpty();
+    assertThat(fixture.problems().of("host")).isEmpty();
     assertThat(names()).hasSize(3);
   }
 
@@ -1428,14 +1428,14 @@ class SnapshotSchedulerTest {
             new Change.SetTags(
                 trashed.uuid(), new TreeSet<>(Set.of("lumeo.hold=me")), new TreeSet<>())),
         ProgressMonitor.none());
-    place.time.pass(Duration.ofHours(30));
+    fixture.time.pass(Duration.ofHours(30));
     for (var round = 0; round < 3; round++) {
       protection().round(List.of());
-      place.time.pass(Duration.ofMinutes(5));
+      fixture.time.pass(Duration.ofMinutes(5));
     }
     assertThat(system.inventory().volume(trashed.uuid())).isPresent();
-    assertThat(place.records("trash.purge")).isEmpty();
-    assertThat(place.problems().of("host")).isEmpty();
+    assertThat(fixture.records("trash.purge")).isEmpty();
+    assertThat(fixture.problems().of("host")).isEmpty();
   }
 
   @Test
@@ -1452,7 +1452,7 @@ class SnapshotSchedulerTest {
     system.setOpen(gone, true);
     at("2026-03-06T02:00:00Z");
     protection.round(terms);
-    assertThat(place.problems().of("host"))
+    assertThat(fixture.problems().of("host"))
         .singleElement()
         .satisfies(problem -> {
           assertThat(problem.code()).isEqualTo(ProblemCode.SNAPSHOT_CLEAN_UP_FAILED);
@@ -1460,18 +1460,18 @@ class SnapshotSchedulerTest {
         });
 
     for (var round = 0; round < 12; round++) {
-      place.time.pass(Duration.ofMinutes(5));
+      fixture.time.pass(Duration.ofMinutes(5));
       protection.round(terms);
     }
     assertThat(purges(gone)).as("it is said once").isEqualTo(1);
     at("2026-03-07T02:00:00Z");
     protection.round(terms);
     assertThat(purges(gone)).as("and once a day").isEqualTo(2);
-    assertThat(place.problems().of("host")).hasSize(1);
+    assertThat(fixture.problems().of("host")).hasSize(1);
 
     system.setOpen(gone, false);
     protection.round(terms);
-    assertThat(place.problems().of("host")).isEmpty();
+    assertThat(fixture.problems().of("host")).isEmpty();
     assertThat(system.inventory().volume(gone)).isEmpty();
   }
 
@@ -1490,17 +1490,17 @@ class SnapshotSchedulerTest {
     protection().round(terms);
     at("2026-03-02T01:00:00Z");
     protection().round(terms);
-    assertThat(place.problems().of("host"))
+    assertThat(fixture.problems().of("host"))
         .singleElement()
         .satisfies(
             problem -> assertThat(problem.code()).isEqualTo(ProblemCode.SNAPSHOT_RUN_FAILED));
 
     protection().round(List.of());
-    assertThat(place.problems().of("host")).isEmpty();
+    assertThat(fixture.problems().of("host")).isEmpty();
   }
 
   private long purges(String uuid) {
-    return place.records("trash.purge").stream()
+    return fixture.records("trash.purge").stream()
         .filter(one -> one.entry().targets().contains(uuid))
         .count();
   }
@@ -1510,7 +1510,7 @@ class SnapshotSchedulerTest {
     var seen = system.inventory();
     system.unreliable(new Random(1), 1, EnumSet.of(InjectedFault.IS_NOT_REACHED));
     protection().round(nightly(), seen);
-    assertThat(place.runs().firstSeen(RecurringHostJob.snapshot("nightly"), "host")).isPresent();
+    assertThat(fixture.runs().firstSeen(RecurringHostJob.snapshot("nightly"), "host")).isPresent();
   }
 
   @Test
@@ -1544,7 +1544,7 @@ class SnapshotSchedulerTest {
                 schedule: 0 1 * * *
             """);
     assertThat(protection().round(terms)).isEqualTo(Instant.MAX);
-    assertThat(place.runs().firstSeen(RecurringHostJob.snapshot("others"), "host")).isEmpty();
+    assertThat(fixture.runs().firstSeen(RecurringHostJob.snapshot("others"), "host")).isEmpty();
   }
 
   @Test
@@ -1558,12 +1558,12 @@ class SnapshotSchedulerTest {
     var inventory = system.inventory();
     var volume = inventory.volume(home).orElseThrow();
     var snapshot = snapshots().getFirst();
-    var restores = new SnapshotOperations(place.changes(), place.recorder(), "uid:0", "local");
+    var restores = new SnapshotOperations(fixture.changes(), fixture.recorder(), "uid:0", "local");
     var warning =
-        place.changes().guardedBy((_, _) -> new AdmissionCheck.Warned("the pool is small"));
+        fixture.changes().guardedBy((_, _) -> new AdmissionCheck.Warned("the pool is small"));
 
     assertThat(
-            new SnapshotOperations(warning, place.recorder(), "uid:0", "local")
+            new SnapshotOperations(warning, fixture.recorder(), "uid:0", "local")
                 .createClone(host(), snapshot, "home-as-it-was", ProgressMonitor.none())
                 .isSuccess())
         .isTrue();
@@ -1585,7 +1585,7 @@ class SnapshotSchedulerTest {
                     volume,
                     snapshot,
                     true,
-                    place.time.instant(),
+                    fixture.time.instant(),
                     ProgressMonitor.none())
                 .isSuccess())
         .isTrue();
@@ -1593,11 +1593,11 @@ class SnapshotSchedulerTest {
     assertThat(names()).contains("home-before-restore-20260302T010000Z", snapshot.name());
     assertThat(system.inventory().volume(home).orElseThrow().fileSystem().usage().usedBytes())
         .isEqualTo(GIB);
-    assertThat(place.records("volume.rollback").getFirst().entry().actor()).isEqualTo("uid:0");
-    assertThat(place.results("snapshot.copy-out")).containsExactly(AuditResult.DONE);
+    assertThat(fixture.records("volume.rollback").getFirst().entry().actor()).isEqualTo("uid:0");
+    assertThat(fixture.results("snapshot.copy-out")).containsExactly(AuditResult.DONE);
 
     var dry =
-        new SnapshotOperations(place.changes().dryRun(true), place.recorder(), "uid:0", "local");
+        new SnapshotOperations(fixture.changes().dryRun(true), fixture.recorder(), "uid:0", "local");
     assertThat(
             dry.restoreFiles(
                     host(), snapshot, List.of("/x"), Path.of("/tmp"), ProgressMonitor.none())
@@ -1609,7 +1609,7 @@ class SnapshotSchedulerTest {
             restores.restoreFiles(
                 host(), gone, List.of("/x"), Path.of("/tmp"), ProgressMonitor.none()))
         .isInstanceOf(StorageSystemException.Unreachable.class);
-    assertThat(place.results("snapshot.copy-out"))
+    assertThat(fixture.results("snapshot.copy-out"))
         .containsExactly(AuditResult.DONE, AuditResult.DRY_RUN, AuditResult.FAILED);
   }
 

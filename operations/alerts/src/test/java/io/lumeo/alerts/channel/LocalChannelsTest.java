@@ -75,16 +75,16 @@ class LocalChannelsTest {
 
   @Test
   void aProgramThatFailsIsTriedAgainAndItsComplaintIsKeptShort() {
-    assertThatThrownBy(() -> told(new ExitResult(3, "no\nline".repeat(100))))
+    assertThatThrownBy(() -> deliverWith(new ExitResult(3, "no\nline".repeat(100))))
         .isInstanceOf(NotificationDeliveryException.class)
         .hasMessageStartingWith("/bin/tell exited with status 3: no?line")
         .satisfies(failure -> assertThat(failure.getMessage()).hasSizeLessThan(260));
-    assertThatThrownBy(() -> told(null))
+    assertThatThrownBy(() -> deliverWith(null))
         .isInstanceOf(NotificationDeliveryException.class)
         .hasMessage("cannot run /bin/tell: timed out");
   }
 
-  private static void told(ExitResult ending) throws NotificationDeliveryException {
+  private static void deliverWith(ExitResult ending) throws NotificationDeliveryException {
     ProgramRunner programs =
         (arguments, input, deadline) -> {
           if (ending == null) {

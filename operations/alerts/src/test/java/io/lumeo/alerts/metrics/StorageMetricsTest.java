@@ -35,11 +35,11 @@ class StorageMetricsTest {
   @Test
   void everythingSeenIsAMetricThatExistsWithItsLabels() {
     var families = Stream.of(Metric.values()).collect(Collectors.toMap(Metric::id, f -> f));
-    for (var seen : StorageMetrics.of(InventoryFixtures.db1(), List.of(), NOW)) {
-      assertThat(families).containsKey(seen.metric());
-      assertThat(families.get(seen.metric()).labels())
-          .as(seen.metric())
-          .containsExactlyInAnyOrderElementsOf(seen.labels().keySet());
+    for (var harness : StorageMetrics.of(InventoryFixtures.db1(), List.of(), NOW)) {
+      assertThat(families).containsKey(harness.metric());
+      assertThat(families.get(harness.metric()).labels())
+          .as(harness.metric())
+          .containsExactlyInAnyOrderElementsOf(harness.labels().keySet());
     }
   }
 
@@ -130,8 +130,8 @@ class StorageMetricsTest {
 
   private static List<Double> values(String metric, String scope) {
     return StorageMetrics.of(InventoryFixtures.db1(), List.of(), NOW).stream()
-        .filter(seen -> seen.metric().equals(metric) && seen.has(Map.of("scope", scope)))
-        .map(seen -> seen.value() / InventoryFixtures.GIB)
+        .filter(harness -> harness.metric().equals(metric) && harness.has(Map.of("scope", scope)))
+        .map(harness -> harness.value() / InventoryFixtures.GIB)
         .toList();
   }
 
@@ -149,14 +149,14 @@ class StorageMetricsTest {
                 new SpaceUsage(2 * InventoryFixtures.GIB, 2 * InventoryFixtures.GIB),
                 null,
                 new HealthStatus(HealthStatus.State.INVALID, "overflowed")));
-    var seen = new EvaluatorHarness();
-    seen.last =
+    var harness = new EvaluatorHarness();
+    harness.last =
         AlertEvaluator.evaluate(
             AlertState.empty(),
             StorageMetrics.of(InventoryFixtures.db1(), fresher, NOW),
             AlertSettings.defaults(),
             NOW);
-    assertThat(seen.last.firing())
+    assertThat(harness.last.firing())
         .extracting(notice -> notice.alert().rule())
         .containsExactlyInAnyOrder(
             "PoolDataFull", "PoolReadOnly", "SnapshotInvalid", "FileSystemFull");
@@ -177,14 +177,14 @@ class StorageMetricsTest {
     var inventory =
         InventoryFixtures.of(
             new HealthStatus(health, "x"), new Pool.AutoExtendRule(80, 20, false, null), missing);
-    var seen = StorageMetrics.of(inventory, List.of(), NOW);
+    var harness = StorageMetrics.of(inventory, List.of(), NOW);
     var ones =
-        seen.stream()
+        harness.stream()
             .filter(one -> one.metric().equals("lumeo_thin_pool_state") && one.has(POOL))
             .filter(one -> one.value() == 1)
             .map(one -> one.labels().get("state"));
     assertThat(ones).containsExactly(state);
-    assertThat(seen)
+    assertThat(harness)
         .contains(
             MetricSample.of("lumeo_thin_pool_autoextend_misconfigured", POOL, 1)
                 .withSubject("pool-uuid"),

@@ -183,8 +183,8 @@ final class ProcessCluster implements AutoCloseable {
   }
 
   /// Runs a command, such as `volume list`, on the cluster, in the test's own process.
-  ExternalTool.Result run(Object... words) {
-    var all = new ArrayList<Object>(List.of(words));
+  ExternalTool.Result run(Object... arguments) {
+    var all = new ArrayList<Object>(List.of(arguments));
     all.addAll(List.of("--dir", layout.directory().path()));
     return InProcessCli.run(all.toArray());
   }

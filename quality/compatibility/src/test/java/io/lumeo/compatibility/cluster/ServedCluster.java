@@ -43,9 +43,9 @@ final class ServedCluster extends ClusterVolumes {
 
   /// Retries a command until it succeeds, because commands fail during elections.
   String lumeo(String command) {
-    var words = new ArrayList<Object>(List.of(command.split(" ")));
-    words.addAll(List.of("--dir", nodes.directory()));
-    return await().until(() -> InProcessCli.run(words.toArray()), it -> it.exit() == 0).stdout();
+    var arguments = new ArrayList<Object>(List.of(command.split(" ")));
+    arguments.addAll(List.of("--dir", nodes.directory()));
+    return await().until(() -> InProcessCli.run(arguments.toArray()), it -> it.exit() == 0).stdout();
   }
 
   /// Waits until all nodes are up, and every extent has all its replicas.

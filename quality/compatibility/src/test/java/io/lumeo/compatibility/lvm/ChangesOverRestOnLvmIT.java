@@ -75,7 +75,7 @@ class ChangesOverRestOnLvmIT {
     try (var guest = LvmGuest.boot(directory, 400)) {
       guest.shell("lvcreate -q -T -L 100M vg/pool");
       var around =
-          new HostShell(guest.rig, directory, TimeSource.system(), _ -> null).surroundings();
+          new HostShell(guest.rig, directory, TimeSource.system(), _ -> null).processEnvironment();
       try (var server = new ServedHost(directory.resolve("lumeo.yaml"), around)) {
         address = server.address();
         await().until(() -> ask("GET", HOST, "").required("state").stringValue().equals("ok"));

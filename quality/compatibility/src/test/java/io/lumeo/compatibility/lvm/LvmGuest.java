@@ -139,19 +139,19 @@ public final class LvmGuest implements AutoCloseable {
   }
 
   @SuppressWarnings("AnnotateFormatMethod") // the scripts come only from tests
-  public void shell(String script, Object... words) {
-    byHand(script, words).expectSuccess();
+  public void shell(String script, Object... arguments) {
+    byHand(script, arguments).expectSuccess();
   }
 
   @SuppressWarnings("AnnotateFormatMethod") // the scripts come only from tests
-  public String output(String script, Object... words) {
-    return byHand(script, words).expectSuccess().stdout().strip();
+  public String output(String script, Object... arguments) {
+    return byHand(script, arguments).expectSuccess().stdout().strip();
   }
 
   /// Runs a script that may fail, bypassing Lumeo.
   @SuppressWarnings("AnnotateFormatMethod") // the scripts come only from tests
-  ExternalTool.Result byHand(String script, Object... words) {
-    return rig.shell(prelude + script.formatted(words));
+  ExternalTool.Result byHand(String script, Object... arguments) {
+    return rig.shell(prelude + script.formatted(arguments));
   }
 
   /// Runs the health checks.

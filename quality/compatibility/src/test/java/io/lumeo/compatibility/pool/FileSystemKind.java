@@ -42,9 +42,9 @@ enum FileSystemKind {
   }
 
   private static void run(String command, String device) {
-    var words = new ArrayList<Object>(List.of(command.split(" ")));
-    var tool = ExternalTool.named((String) words.removeFirst());
-    words.add(device);
-    tool.run(words.toArray()).expectSuccess();
+    var arguments = new ArrayList<Object>(List.of(command.split(" ")));
+    var tool = ExternalTool.named((String) arguments.removeFirst());
+    arguments.add(device);
+    tool.run(arguments.toArray()).expectSuccess();
   }
 }

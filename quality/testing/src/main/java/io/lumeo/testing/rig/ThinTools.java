@@ -28,10 +28,10 @@ public final class ThinTools {
   }
 
   static Path directory() {
-    var told = System.getenv("LUMEO_TOOLS");
-    return told == null || told.isBlank()
+    var configured = System.getenv("LUMEO_TOOLS");
+    return configured == null || configured.isBlank()
         ? Path.of(System.getProperty("user.home"), ".cache", "lumeo", "tools")
-        : Path.of(told);
+        : Path.of(configured);
   }
 
   /// Runs `thin_check`; exit status 0 means that nothing is wrong.
