@@ -99,6 +99,18 @@ spec:
           env:
             - {name: PATH, value: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}
             - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+          resources: {"requests":{"cpu":"50m","memory":"256Mi"}}
+          # Both sockets must exist and be open. The probes use no port of the node, and ignore the storage system, which a restart would not help.
+          startupProbe:
+            exec: {command: ["nsenter","-t","1","-m","--","sh","-c","set -e; for socket; do test -S \"$socket\"; grep -qF \"$socket\" /proc/net/unix; done","probe","/var/lib/kubelet/plugins/csi.lumeo.io/csi.sock","/var/lib/kubelet/plugins_registry/csi.lumeo.io-reg.sock"]}
+            periodSeconds: 5
+            timeoutSeconds: 15
+            failureThreshold: 60
+          livenessProbe:
+            exec: {command: ["nsenter","-t","1","-m","--","sh","-c","set -e; for socket; do test -S \"$socket\"; grep -qF \"$socket\" /proc/net/unix; done","probe","/var/lib/kubelet/plugins/csi.lumeo.io/csi.sock","/var/lib/kubelet/plugins_registry/csi.lumeo.io-reg.sock"]}
+            periodSeconds: 30
+            timeoutSeconds: 15
+            failureThreshold: 4
 
 ---
 # Source: lumeo-csi/templates/sidecars.yaml
@@ -122,7 +134,14 @@ spec:
       containers:
         - name: provisioner
           image: REGISTRY/sig-storage/csi-provisioner:v5.3.0
-          args: ["--csi-address=/csi/csi.sock","--timeout=2m","--node-deployment","--strict-topology","--enable-capacity","--capacity-ownerref-level=0"]
+          args: ["--csi-address=/csi/csi.sock","--timeout=2m","--http-endpoint=:8081","--node-deployment","--strict-topology","--enable-capacity","--capacity-ownerref-level=0"]
+          resources: {"requests":{"cpu":"10m","memory":"32Mi"}}
+          startupProbe: {tcpSocket: {port: 8081}, periodSeconds: 5, timeoutSeconds: 15, failureThreshold: 60}
+          livenessProbe:
+            tcpSocket: {port: 8081}
+            periodSeconds: 30
+            timeoutSeconds: 15
+            failureThreshold: 4
           securityContext: {runAsUser: 0, allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts: [{name: socket, mountPath: /csi, readOnly: true}]
           env:
@@ -131,7 +150,14 @@ spec:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
         - name: resizer
           image: REGISTRY/sig-storage/csi-resizer:v1.14.0
-          args: ["--csi-address=/csi/csi.sock","--timeout=2m","--leader-election","--handle-volume-inuse-error=false"]
+          args: ["--csi-address=/csi/csi.sock","--timeout=2m","--http-endpoint=:8082","--leader-election","--handle-volume-inuse-error=false"]
+          resources: {"requests":{"cpu":"10m","memory":"32Mi"}}
+          startupProbe: {tcpSocket: {port: 8082}, periodSeconds: 5, timeoutSeconds: 15, failureThreshold: 60}
+          livenessProbe:
+            httpGet: {path: /healthz/leader-election, port: 8082}
+            periodSeconds: 30
+            timeoutSeconds: 15
+            failureThreshold: 4
           securityContext: {runAsUser: 0, allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts: [{name: socket, mountPath: /csi, readOnly: true}]
           env:
@@ -140,7 +166,14 @@ spec:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
         - name: snapshotter
           image: REGISTRY/sig-storage/csi-snapshotter:v8.3.0
-          args: ["--csi-address=/csi/csi.sock","--timeout=2m","--node-deployment","--feature-gates=CSIVolumeGroupSnapshot=false"]
+          args: ["--csi-address=/csi/csi.sock","--timeout=2m","--http-endpoint=:8083","--node-deployment","--feature-gates=CSIVolumeGroupSnapshot=false"]
+          resources: {"requests":{"cpu":"10m","memory":"32Mi"}}
+          startupProbe: {tcpSocket: {port: 8083}, periodSeconds: 5, timeoutSeconds: 15, failureThreshold: 60}
+          livenessProbe:
+            tcpSocket: {port: 8083}
+            periodSeconds: 30
+            timeoutSeconds: 15
+            failureThreshold: 4
           securityContext: {runAsUser: 0, allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts: [{name: socket, mountPath: /csi, readOnly: true}]
           env:

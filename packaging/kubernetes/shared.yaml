@@ -100,6 +100,18 @@ spec:
           env:
             - {name: PATH, value: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}
             - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+          resources: {"requests":{"cpu":"50m","memory":"256Mi"}}
+          # Both sockets must exist and be open. The probes use no port of the node, and ignore the storage system, which a restart would not help.
+          startupProbe:
+            exec: {command: ["nsenter","-t","1","-m","--","sh","-c","set -e; for socket; do test -S \"$socket\"; grep -qF \"$socket\" /proc/net/unix; done","probe","/var/lib/kubelet/plugins/csi.lumeo.io/csi.sock","/var/lib/kubelet/plugins_registry/csi.lumeo.io-reg.sock"]}
+            periodSeconds: 5
+            timeoutSeconds: 15
+            failureThreshold: 60
+          livenessProbe:
+            exec: {command: ["nsenter","-t","1","-m","--","sh","-c","set -e; for socket; do test -S \"$socket\"; grep -qF \"$socket\" /proc/net/unix; done","probe","/var/lib/kubelet/plugins/csi.lumeo.io/csi.sock","/var/lib/kubelet/plugins_registry/csi.lumeo.io-reg.sock"]}
+            periodSeconds: 30
+            timeoutSeconds: 15
+            failureThreshold: 4
 
 ---
 # Source: lumeo-csi/templates/sidecars.yaml
@@ -128,7 +140,14 @@ spec:
       containers:
         - name: attacher
           image: REGISTRY/sig-storage/csi-attacher:v4.9.0
-          args: ["--csi-address=/csi/csi.sock","--timeout=2m","--leader-election"]
+          args: ["--csi-address=/csi/csi.sock","--timeout=2m","--http-endpoint=:8081","--leader-election"]
+          resources: {"requests":{"cpu":"10m","memory":"32Mi"}}
+          startupProbe: {tcpSocket: {port: 8081}, periodSeconds: 5, timeoutSeconds: 15, failureThreshold: 60}
+          livenessProbe:
+            httpGet: {path: /healthz/leader-election, port: 8081}
+            periodSeconds: 30
+            timeoutSeconds: 15
+            failureThreshold: 4
           securityContext: {runAsUser: 0, allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts: [{name: socket, mountPath: /csi, readOnly: true}]
           env:
@@ -137,7 +156,14 @@ spec:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
         - name: provisioner
           image: REGISTRY/sig-storage/csi-provisioner:v5.3.0
-          args: ["--csi-address=/csi/csi.sock","--timeout=2m","--leader-election"]
+          args: ["--csi-address=/csi/csi.sock","--timeout=2m","--http-endpoint=:8082","--leader-election"]
+          resources: {"requests":{"cpu":"10m","memory":"32Mi"}}
+          startupProbe: {tcpSocket: {port: 8082}, periodSeconds: 5, timeoutSeconds: 15, failureThreshold: 60}
+          livenessProbe:
+            httpGet: {path: /healthz/leader-election, port: 8082}
+            periodSeconds: 30
+            timeoutSeconds: 15
+            failureThreshold: 4
           securityContext: {runAsUser: 0, allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts: [{name: socket, mountPath: /csi, readOnly: true}]
           env:
@@ -146,7 +172,14 @@ spec:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
         - name: resizer
           image: REGISTRY/sig-storage/csi-resizer:v1.14.0
-          args: ["--csi-address=/csi/csi.sock","--timeout=2m","--leader-election","--handle-volume-inuse-error=false"]
+          args: ["--csi-address=/csi/csi.sock","--timeout=2m","--http-endpoint=:8083","--leader-election","--handle-volume-inuse-error=false"]
+          resources: {"requests":{"cpu":"10m","memory":"32Mi"}}
+          startupProbe: {tcpSocket: {port: 8083}, periodSeconds: 5, timeoutSeconds: 15, failureThreshold: 60}
+          livenessProbe:
+            httpGet: {path: /healthz/leader-election, port: 8083}
+            periodSeconds: 30
+            timeoutSeconds: 15
+            failureThreshold: 4
           securityContext: {runAsUser: 0, allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts: [{name: socket, mountPath: /csi, readOnly: true}]
           env:
@@ -155,7 +188,14 @@ spec:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
         - name: snapshotter
           image: REGISTRY/sig-storage/csi-snapshotter:v8.3.0
-          args: ["--csi-address=/csi/csi.sock","--timeout=2m","--leader-election","--feature-gates=CSIVolumeGroupSnapshot=false"]
+          args: ["--csi-address=/csi/csi.sock","--timeout=2m","--http-endpoint=:8084","--leader-election","--feature-gates=CSIVolumeGroupSnapshot=false"]
+          resources: {"requests":{"cpu":"10m","memory":"32Mi"}}
+          startupProbe: {tcpSocket: {port: 8084}, periodSeconds: 5, timeoutSeconds: 15, failureThreshold: 60}
+          livenessProbe:
+            httpGet: {path: /healthz/leader-election, port: 8084}
+            periodSeconds: 30
+            timeoutSeconds: 15
+            failureThreshold: 4
           securityContext: {runAsUser: 0, allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts: [{name: socket, mountPath: /csi, readOnly: true}]
           env:

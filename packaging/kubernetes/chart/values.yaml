@@ -15,6 +15,9 @@ lumeo:
   options: []
   # Any image that has nsenter.
   image: busybox:1.37
+  # No limits: the driver runs mkfs, fsck and cryptsetup, whose memory use depends on the volume.
+  resources:
+    requests: {cpu: 50m, memory: 256Mi}
 
 kubeletDirectory: /var/lib/kubelet
 nodeSelector: {}
@@ -24,6 +27,9 @@ sidecars:
   attacher: v4.9.0
   resizer: v1.14.0
   snapshotter: v8.3.0
+  # For each sidecar.
+  resources:
+    requests: {cpu: 10m, memory: 32Mi}
 
 # Snapshots need the CRDs and the snapshot controller of external-snapshotter. Install the CRDs first, so that the chart
 # creates a VolumeSnapshotClass.

@@ -1,3 +1,7 @@
+{{- $socket := printf "%s/plugins/%s/csi.sock" .Values.kubeletDirectory .Values.driverName | clean }}
+{{- $registration := printf "%s/plugins_registry/%s-reg.sock" .Values.kubeletDirectory .Values.driverName | clean }}
+{{- $listening := `set -e; for socket; do test -S "$socket"; grep -qF "$socket" /proc/net/unix; done` }}
+{{- $probe := list "nsenter" "-t" "1" "-m" "--" "sh" "-c" $listening "probe" $socket $registration -}}
 apiVersion: storage.k8s.io/v1
 kind: CSIDriver
 metadata:
@@ -64,11 +68,23 @@ spec:
             {{- end }}
             - --driver-name={{ .Values.driverName }}
             - --node-id=$(NODE_NAME)
-            - --endpoint=unix://{{ .Values.kubeletDirectory }}/plugins/{{ .Values.driverName }}/csi.sock
-            - --register={{ .Values.kubeletDirectory }}/plugins_registry/{{ .Values.driverName }}-reg.sock
+            - --endpoint=unix://{{ $socket }}
+            - --register={{ $registration }}
             {{- if .Values.shared }}
             - --shared
             {{- end }}
           env:
             - {name: PATH, value: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}
             - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+          resources: {{ toJson .Values.lumeo.resources }}
+          # Both sockets must exist and be open. The probes use no port of the node, and ignore the storage system, which a restart would not help.
+          startupProbe:
+            exec: {command: {{ toJson $probe }}}
+            periodSeconds: 5
+            timeoutSeconds: 15
+            failureThreshold: 60
+          livenessProbe:
+            exec: {command: {{ toJson $probe }}}
+            periodSeconds: 30
+            timeoutSeconds: 15
+            failureThreshold: 4

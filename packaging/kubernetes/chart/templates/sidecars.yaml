@@ -36,10 +36,23 @@ spec:
       tolerations: [{operator: Exists}]
       {{- end }}
       containers:
+        {{- $port := 8080 }}
         {{- range $name, $arguments := $sidecars }}
+        {{- $port = add1 $port }}
         - name: {{ $name }}
           image: {{ required "set registry to the one that has the sig-storage images" $.Values.registry }}/sig-storage/csi-{{ $name }}:{{ get $.Values.sidecars $name }}
-          args: {{ concat (list "--csi-address=/csi/csi.sock" "--timeout=2m") $arguments | toJson }}
+          args: {{ concat (list "--csi-address=/csi/csi.sock" "--timeout=2m" (printf "--http-endpoint=:%d" $port)) $arguments | toJson }}
+          resources: {{ toJson $.Values.sidecars.resources }}
+          startupProbe: {tcpSocket: {port: {{ $port }}}, periodSeconds: 5, timeoutSeconds: 15, failureThreshold: 60}
+          livenessProbe:
+            {{- if has "--leader-election" $arguments }}
+            httpGet: {path: /healthz/leader-election, port: {{ $port }}}
+            {{- else }}
+            tcpSocket: {port: {{ $port }}}
+            {{- end }}
+            periodSeconds: 30
+            timeoutSeconds: 15
+            failureThreshold: 4
           securityContext: {runAsUser: 0, allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts: [{name: socket, mountPath: /csi, readOnly: true}]
           env:

@@ -104,6 +104,7 @@ install_chart() {
   [ "$(kubectl auth can-i --as=$account create persistentvolumes --all-namespaces)" = yes ]
   [ "$(kubectl auth can-i --as=$account get secrets --namespace kube-system)" = no ]
   await kubectl wait csinode/node --for='jsonpath={.spec.drivers[0].name}=csi.lumeo.io' --timeout=1s
+  await kubectl rollout status daemonset/lumeo-csi-driver --namespace kube-system --timeout=1s # the startup probe has passed
 }
 
 run_statefulset() {
