@@ -132,7 +132,9 @@ class TlsListenerIT {
               .build();
 
       assertThat(client.send(guess, BodyHandlers.discarding()).statusCode()).isEqualTo(401);
-      assertThat(api.auditEvents).extracting(deed -> deed.caller().from()).containsExactly("127.0.0.1");
+      assertThat(api.auditEvents)
+          .extracting(deed -> deed.caller().from())
+          .containsExactly("127.0.0.1");
     }
   }
 

@@ -77,7 +77,8 @@ final class ManPage {
   private static String description(Map<?, ?> property, boolean required) {
     var references = new TreeSet<String>();
     collect(property, references);
-    var description = property.get("description") == null ? "" : property.get("description").toString();
+    var description =
+        property.get("description") == null ? "" : property.get("description").toString();
     return description
         + (required ? "; required" : "")
         + (references.isEmpty() ? "" : "; see " + String.join(", ", references));

@@ -195,7 +195,8 @@ class AgentComponentsTest {
           .end(
               fixture.runs().last(task, "host").orElseThrow(),
               new JobRunRecord.End(at, JobRunRecord.Result.PARTIAL, ""));
-      assertThat(fixture.runs().counts(task, "host")).containsEntry(JobRunRecord.Result.PARTIAL, 1L);
+      assertThat(fixture.runs().counts(task, "host"))
+          .containsEntry(JobRunRecord.Result.PARTIAL, 1L);
       assertThat(fixture.runs().counts(task, "other")).isEmpty();
     }
   }

@@ -514,7 +514,8 @@ class AgentTest {
   void theWatchdogIsFedAsLongAsEverythingComesRound() throws Exception {
     var notifyRunner = ScriptedCommandRunner.answering(_ -> ScriptedCommandRunner.success(""));
     var environment = Map.of("NOTIFY_SOCKET", "/run/here", "WATCHDOG_USEC", "60000000");
-    var supervisor = SystemdNotifier.of(name -> Optional.ofNullable(environment.get(name)), notifyRunner);
+    var supervisor =
+        SystemdNotifier.of(name -> Optional.ofNullable(environment.get(name)), notifyRunner);
     watching.hanging = new CountDownLatch(1);
     start(supervisor);
     for (var minutes = 0; minutes <= 60; minutes += 5) {

@@ -129,7 +129,8 @@ class LongCommandsTest {
 
     assertThat(untilCut()).isEqualTo(Duration.ofMinutes(10));
 
-    assertThat(fixture.runs().last(RecurringHostJob.trim("often"), "host").orElseThrow().succeeded())
+    assertThat(
+            fixture.runs().last(RecurringHostJob.trim("often"), "host").orElseThrow().succeeded())
         .isFalse();
     fixture.time.pass(Duration.ofHours(1));
     assertThat(agent.round()).isEmpty();

@@ -133,10 +133,12 @@ class AlertEvaluatorTest {
   void aWarningSoonAfterAMessageWaitsForCompanyAndACriticalDoesNot() {
     harness.evaluate(up("db1"), snapshot("db1", "a", 0.75));
     harness.notifications();
-    harness.after(Duration.ofSeconds(15))
+    harness
+        .after(Duration.ofSeconds(15))
         .evaluate(up("db1"), snapshot("db1", "a", 0.75), snapshot("db1", "b", 0.75));
     assertThat(harness.notifications()).isEmpty();
-    harness.after(Duration.ofSeconds(15))
+    harness
+        .after(Duration.ofSeconds(15))
         .evaluate(
             up("db1"),
             snapshot("db1", "a", 0.75),
@@ -285,7 +287,8 @@ class AlertEvaluatorTest {
         }
       }
       harness.state = rememberedBy(harness.state, random);
-      harness.after(Duration.ofSeconds(random.nextInt(600)))
+      harness
+          .after(Duration.ofSeconds(random.nextInt(600)))
           .evaluate(observations.toArray(MetricSample[]::new));
       for (var message : harness.last.message().stream().toList()) {
         assertThat(ids.add(message.id())).isTrue();

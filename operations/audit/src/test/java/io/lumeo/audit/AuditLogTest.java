@@ -230,7 +230,8 @@ class AuditLogTest {
                       Duration.ZERO,
                       Optional.of(withSecret))
                   .withChanges(
-                      new TreeMap<>(Map.of(withSecret, withSecret)), new TreeMap<>(Map.of(withSecret, withSecret))));
+                      new TreeMap<>(Map.of(withSecret, withSecret)),
+                      new TreeMap<>(Map.of(withSecret, withSecret))));
       assertThat(journal.lines().getFirst()).contains("x *** y").doesNotContain("hunter2");
       assertThat(journal.log().find(AuditQuery.latest(1)).toString()).doesNotContain("hunter2");
     }

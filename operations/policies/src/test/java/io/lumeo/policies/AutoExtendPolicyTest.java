@@ -298,7 +298,8 @@ class AutoExtendPolicyTest {
             new Pool.AutoExtendRule(70, 20, true, null),
             new Pool.AutoExtendRule(80, 30, true, null),
             new Pool.AutoExtendRule(80, 20, false, null))) {
-      assertThat(delegation(delegated().extendsItself(other)).settingsToApply()).isEqualTo(expected);
+      assertThat(delegation(delegated().extendsItself(other)).settingsToApply())
+          .isEqualTo(expected);
     }
     // A pool keeps its own maximum.
     var own = new Pool.AutoExtendRule(84, 16, true, 200 * GIB);

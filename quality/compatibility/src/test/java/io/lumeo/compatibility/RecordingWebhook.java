@@ -72,7 +72,8 @@ public final class RecordingWebhook implements AutoCloseable {
   }
 
   /// Waits for an alert of a matching rule whose title or labels contain the given text.
-  public synchronized Notification await(String rule, String expectedText) throws InterruptedException {
+  public synchronized Notification await(String rule, String expectedText)
+      throws InterruptedException {
     var end = System.nanoTime() + TIMEOUT.toNanos();
     while (true) {
       for (var alert : received) {
@@ -82,7 +83,8 @@ public final class RecordingWebhook implements AutoCloseable {
       }
       var left = (end - System.nanoTime()) / 1_000_000;
       if (left <= 0) {
-        throw new AssertionError("no %s about %s was received, but:%n%s".formatted(rule, expectedText, this));
+        throw new AssertionError(
+            "no %s about %s was received, but:%n%s".formatted(rule, expectedText, this));
       }
       wait(left);
     }

@@ -233,7 +233,8 @@ public final class HostFixture {
           ((List<?>) Objects.requireNonNull(((Map<?, ?>) step).get("arguments")))
               .stream().map(String::valueOf).toList();
       if (arguments.getFirst().equals("lvm") && !arguments.get(1).equals("vgcfgbackup")) {
-        commands.add(arguments.get(1) + " " + String.join(" ", arguments.subList(4, arguments.size())));
+        commands.add(
+            arguments.get(1) + " " + String.join(" ", arguments.subList(4, arguments.size())));
       } else if (!arguments.getFirst().equals("mkdir") && !arguments.getFirst().equals("lvm")) {
         commands.add(String.join(" ", arguments));
       }

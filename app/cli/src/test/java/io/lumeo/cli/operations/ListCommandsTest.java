@@ -203,7 +203,8 @@ class ListCommandsTest {
   void reportCoversAllOrOneSystemAndWarnsWithoutAgent() throws IOException, InterruptedException {
     var file = directory.resolve("lumeo.yaml");
     Files.writeString(file, Files.readString(file).replace("images", "lumeo-data"));
-    var parts = new HostResolver(lumeo.processEnvironment()).agentParts(AgentMonitoring.factory("1"));
+    var parts =
+        new HostResolver(lumeo.processEnvironment()).agentParts(AgentMonitoring.factory("1"));
     Agent.open(file, parts).close();
 
     var report = lumeo.run("report", "--config", file.toString());

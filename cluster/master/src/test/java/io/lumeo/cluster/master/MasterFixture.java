@@ -1,6 +1,5 @@
 package io.lumeo.cluster.master;
 
-import io.lumeo.cluster.protocol.ReplicaState;
 import static io.lumeo.testing.ScriptedNetwork.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -17,6 +16,7 @@ import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ProtocolVersion;
+import io.lumeo.cluster.protocol.ReplicaState;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.testing.SimulatedClock;
@@ -54,9 +54,9 @@ public final class MasterFixture {
   public final Map<String, List<String>> syncSources = new HashMap<>();
 
   /// The replicas that are not complete, by datanode. A resync from another datanode completes one.
-public final Map<String, ReplicaState> faultyReplicas = new HashMap<>();
+  public final Map<String, ReplicaState> faultyReplicas = new HashMap<>();
 
-public MasterFixture() {
+  public MasterFixture() {
     var member = new ReplicatedLog.RaftMember("m", "m", "m");
     var machine = new MasterStateMachine(ExtentGeometry.STANDARD);
     log = new SimulatedReplicatedLog(clock, random, network, List.of(member));
@@ -90,11 +90,11 @@ public MasterFixture() {
   }
 
   public void addDatanode(String node) {
-network.listen(node, loop, (_, request) -> answer(node, request));
-await(term.commit(new ClusterMetadataCommand.ReportDatanode(status(node, 1), 0, List.of())));
-}
+    network.listen(node, loop, (_, request) -> answer(node, request));
+    await(term.commit(new ClusterMetadataCommand.ReportDatanode(status(node, 1), 0, List.of())));
+  }
 
-public void jumpDays(long days) {
+  public void jumpDays(long days) {
     loop.jump(Duration.ofDays(days));
   }
 
@@ -135,15 +135,28 @@ public void jumpDays(long days) {
                           extents.getFirst().pid(), null, positions.get(node))));
           case DatanodeRequest.Resync sync -> {
             syncSources.put(node, sync.sources());
-if (!sync.sources().equals(List.of(node))) { faultyReplicas.remove(node); }
+            if (!sync.sources().equals(List.of(node))) {
+              faultyReplicas.remove(node);
+            }
             yield new DatanodeRequest.ResyncProgress(true, 0, 0);
           }
-          case DatanodeRequest.InspectReplicas(var pids) -> new DatanodeRequest.ReplicaReportPage(status(node, 1), List.of(report(node, pids.getFirst())));
-default -> Ack.OK;
+          case DatanodeRequest.InspectReplicas(var pids) ->
+              new DatanodeRequest.ReplicaReportPage(
+                  status(node, 1), List.of(report(node, pids.getFirst())));
+          default -> Ack.OK;
         });
   }
 
-private DatanodeRequest.ReplicaReport report(String node, long pid) {
-return new DatanodeRequest.ReplicaReport(pid, faultyReplicas.getOrDefault(node, ReplicaState.COMPLETE), term.state().extent(pid).orElseThrow().generation(), 0, true, 0, 0, 0, 0);
-}
+  private DatanodeRequest.ReplicaReport report(String node, long pid) {
+    return new DatanodeRequest.ReplicaReport(
+        pid,
+        faultyReplicas.getOrDefault(node, ReplicaState.COMPLETE),
+        term.state().extent(pid).orElseThrow().generation(),
+        0,
+        true,
+        0,
+        0,
+        0,
+        0);
+  }
 }

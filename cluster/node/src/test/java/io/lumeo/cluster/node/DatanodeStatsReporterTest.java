@@ -58,7 +58,8 @@ class DatanodeStatsReporterTest {
         String address, ClusterRequest<R> request, Duration timeout) {
       reported.add(Objects.requireNonNull(((MasterRequest.Heartbeat) request).stats()));
       var reply = new CompletableFuture<R>();
-      loop.schedule(Duration.ofMillis(reported.size() % 2 == 0 ? 25 : 400), () -> reply.complete(null));
+      loop.schedule(
+          Duration.ofMillis(reported.size() % 2 == 0 ? 25 : 400), () -> reply.complete(null));
       return reply;
     }
   }

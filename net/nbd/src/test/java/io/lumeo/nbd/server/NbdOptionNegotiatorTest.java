@@ -196,7 +196,8 @@ class NbdOptionNegotiatorTest {
   void anExportMayHaveContextsOfItsOwn() {
     var withContexts = TestExports.of("told", new MemoryDevice(5));
     negotiator =
-        new NbdOptionNegotiator(withContexts, NbdLimits.DEFAULT, NbdTlsState.UNAVAILABLE, () -> false);
+        new NbdOptionNegotiator(
+            withContexts, NbdLimits.DEFAULT, NbdTlsState.UNAVAILABLE, () -> false);
     negotiator.acceptClientFlags(3);
     structured();
     ask(NbdProtocol.OPT_LIST_META_CONTEXT, RawNbdClient.contexts("told"));

@@ -46,7 +46,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class AgentMonitoringTest {
-  private static final String NOTIFY_TEAM = MonitoringHarness.CHANNEL + "alerts: {channels: [team]}\n";
+  private static final String NOTIFY_TEAM =
+      MonitoringHarness.CHANNEL + "alerts: {channels: [team]}\n";
 
   @TempDir Path directory;
 
@@ -232,7 +233,8 @@ class AgentMonitoringTest {
       assertThat(CapacityUsage.of(host.inventory(harness.now)))
           .extracting(CapacityUsage::series)
           .doesNotContain(series);
-      assertThat(new HostMonitor((_, _) -> Map.of()).onPoll(host.successfulPoll(harness.now)).values())
+      assertThat(
+              new HostMonitor((_, _) -> Map.of()).onPoll(host.successfulPoll(harness.now)).values())
           .doesNotContainKey(series);
 
       harness.hosts.set(0, HostFixture.host("db1"));
@@ -432,7 +434,8 @@ class AgentMonitoringTest {
   @Test
   void reserveBlockingGrowthAlerts() throws IOException, InterruptedException {
     try (var harness =
-        harness(NOTIFY_TEAM + "growth: [{name: g, pool: vg0/thin, step: 20GiB, reserve: 50GiB}]\n")) {
+        harness(
+            NOTIFY_TEAM + "growth: [{name: g, pool: vg0/thin, step: 20GiB, reserve: 50GiB}]\n")) {
       var host = HostFixture.host("db1");
       host.groupUsedGib = 130;
       harness.hosts.add(host);

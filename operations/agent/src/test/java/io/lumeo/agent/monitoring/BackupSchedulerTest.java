@@ -306,7 +306,9 @@ class BackupSchedulerTest {
       fixture.time.pass(step);
       host.overwrite(home, new VolumeRange(written++ * BLOCK, BLOCK));
       snapshots.round(configuration.policies().stream().map(ResolvedPolicy::of).toList());
-      while (!backups.round(disk + "/repository", host.contents()).isAfter(fixture.time.instant())) {
+      while (!backups
+          .round(disk + "/repository", host.contents())
+          .isAfter(fixture.time.instant())) {
         assertThat(fixture.records()).hasSizeLessThan(10_000);
       }
     }

@@ -63,7 +63,8 @@ final class MonitoringHarness implements AutoCloseable {
     this(directory, new SqliteFile(directory.resolve("state.db")), yaml);
   }
 
-  MonitoringHarness(Path directory, StateDatabaseLocation location, String yaml) throws IOException {
+  MonitoringHarness(Path directory, StateDatabaseLocation location, String yaml)
+      throws IOException {
     this.directory = directory;
     this.location = location;
     this.configuration = configured(yaml);
@@ -176,7 +177,10 @@ final class MonitoringHarness implements AutoCloseable {
   }
 
   PeriodicJob job(String name) {
-    return monitoring.jobs().stream().filter(job -> job.name().equals(name)).findFirst().orElseThrow();
+    return monitoring.jobs().stream()
+        .filter(job -> job.name().equals(name))
+        .findFirst()
+        .orElseThrow();
   }
 
   /// Returns the notifications sent since the last call.

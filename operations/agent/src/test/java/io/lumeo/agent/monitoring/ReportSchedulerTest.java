@@ -212,7 +212,8 @@ class ReportSchedulerTest {
       }
       measured(harness);
       var now = harness.now;
-      List<PollResult> looks = List.of(host.successfulPoll(now), HostFixture.host("web1").failedPoll(now, null));
+      List<PollResult> looks =
+          List.of(host.successfulPoll(now), HostFixture.host("web1").failedPoll(now, null));
       var demand = new OnDemandMonitoring(harness.configuration, harness.database, looks);
       var all = demand.report(settings(harness, "all"), Duration.ofDays(1), now);
       assertThat(all.hosts()).extracting(one -> one.name()).containsExactly("db1", "web1");
@@ -229,7 +230,8 @@ class ReportSchedulerTest {
           .contains("vg0/old has 1 classic snapshot: random first writes run at 40.6 %")
           .doesNotContain("one of many");
       assertThat(HtmlReportRenderer.render(all)).contains("vg0/thin/data");
-      var made = harness.monitoring.report(settings(harness, "all"), now.minus(Duration.ofDays(1)), now);
+      var made =
+          harness.monitoring.report(settings(harness, "all"), now.minus(Duration.ofDays(1)), now);
       assertThat(MarkdownReportRenderer.render(made))
           .as("the agent itself knows how fast volumes were")
           .contains("vg0/data: latency was at least 30 ms for 5 minutes");

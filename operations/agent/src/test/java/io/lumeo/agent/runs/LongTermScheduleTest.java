@@ -276,7 +276,8 @@ class LongTermScheduleTest {
       var all = scheduled(history, next);
       assertThat(made).doesNotHaveDuplicates();
       assertThat(all).containsAll(made.stream().map(PolicyRunKey::scheduledAt).toList());
-      assertThat(made.size() + history.fixture.runs().skipped(RecurringHostJob.snapshot("p"), "host"))
+      assertThat(
+              made.size() + history.fixture.runs().skipped(RecurringHostJob.snapshot("p"), "host"))
           .isEqualTo(all.size());
       assertThat(history.present()).hasSizeGreaterThanOrEqualTo(7);
     }

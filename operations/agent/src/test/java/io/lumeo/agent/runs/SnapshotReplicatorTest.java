@@ -173,7 +173,8 @@ class SnapshotReplicatorTest {
     copy();
     var first = copies().getFirst().uuid();
 
-    copying = new SequentialReplicator(fixture.on(AgentFixture.host(source)), _ -> Optional.of(twin));
+    copying =
+        new SequentialReplicator(fixture.on(AgentFixture.host(source)), _ -> Optional.of(twin));
     protectionOfBackup = new SnapshotScheduler(fixture.on(twin));
     for (int day = 0; day < 8; day++) {
       nextDay();

@@ -523,7 +523,8 @@ class SnapshotSchedulerTest {
 
     assertThat(hooks).containsExactly("/bin/one", "/bin/fails", "/bin/fails", "/bin/last");
     assertThat(snapshots()).isEmpty();
-    assertThat(fixture.results("hook.before")).containsExactly(AuditResult.DONE, AuditResult.FAILED);
+    assertThat(fixture.results("hook.before"))
+        .containsExactly(AuditResult.DONE, AuditResult.FAILED);
     assertThat(fixture.problems().of("host"))
         .singleElement()
         .satisfies(problem -> {
@@ -655,7 +656,8 @@ class SnapshotSchedulerTest {
     protection().round(terms);
     at("2026-03-02T01:00:00Z");
     protection(hostWithVirsh(cases)).round(terms);
-    return String.join("; ", fixture.problems().of("host").stream().map(it -> it.detail()).toList());
+    return String.join(
+        "; ", fixture.problems().of("host").stream().map(it -> it.detail()).toList());
   }
 
   private List<ResolvedPolicy> domainPolicy(String selector) throws Exception {
@@ -826,7 +828,9 @@ class SnapshotSchedulerTest {
     protection().round(terms);
     at("2026-03-02T01:00:00Z");
     var scheduled = fixture.time.instant();
-    fixture.runs().begin(RecurringHostJob.snapshot("pair"), "host", scheduled, scheduled, scheduled);
+    fixture
+        .runs()
+        .begin(RecurringHostJob.snapshot("pair"), "host", scheduled, scheduled, scheduled);
     run(false, terms.getFirst(), new PolicyRunKey("pair", scheduled), Set.of(home));
     var trash = new Change.Trash(snapshots().getFirst().uuid(), Duration.ZERO);
     system.apply(system.plan(trash), ProgressMonitor.none());
@@ -835,7 +839,11 @@ class SnapshotSchedulerTest {
 
     assertThat(names()).containsExactly("home-pair-20260302T010000Z", "mail-pair-20260302T010000Z");
     assertThat(
-            fixture.runs().last(RecurringHostJob.snapshot("pair"), "host").orElseThrow().succeeded())
+            fixture
+                .runs()
+                .last(RecurringHostJob.snapshot("pair"), "host")
+                .orElseThrow()
+                .succeeded())
         .isTrue();
   }
 
@@ -845,7 +853,9 @@ class SnapshotSchedulerTest {
     protection().round(terms);
     at("2026-03-02T01:00:00Z");
     var scheduled = fixture.time.instant();
-    fixture.runs().begin(RecurringHostJob.snapshot("pair"), "host", scheduled, scheduled, scheduled);
+    fixture
+        .runs()
+        .begin(RecurringHostJob.snapshot("pair"), "host", scheduled, scheduled, scheduled);
     run(false, terms.getFirst(), new PolicyRunKey("pair", scheduled), Set.of(home, mail));
     system.apply(
         system.plan(new Change.Trash(snapshots().getLast().uuid(), Duration.ZERO)),
@@ -857,7 +867,11 @@ class SnapshotSchedulerTest {
     assertThat(names()).containsExactly("home-pair-20260302T010000Z", "mail-pair-20260302T010000Z");
     assertThat(snapshots()).extracting(Volume::createdAt).containsOnly(fixture.time.instant());
     assertThat(
-            fixture.runs().last(RecurringHostJob.snapshot("pair"), "host").orElseThrow().succeeded())
+            fixture
+                .runs()
+                .last(RecurringHostJob.snapshot("pair"), "host")
+                .orElseThrow()
+                .succeeded())
         .isTrue();
   }
 
@@ -897,7 +911,9 @@ class SnapshotSchedulerTest {
     protection().round(together());
     at("2026-03-02T01:00:00Z");
     var scheduled = fixture.time.instant();
-    fixture.runs().begin(RecurringHostJob.snapshot("pair"), "host", scheduled, scheduled, scheduled);
+    fixture
+        .runs()
+        .begin(RecurringHostJob.snapshot("pair"), "host", scheduled, scheduled, scheduled);
     run(false, together().getFirst(), new PolicyRunKey("pair", scheduled), Set.of(home, mail));
     var made = snapshots();
     fixture.restart();
@@ -918,7 +934,11 @@ class SnapshotSchedulerTest {
 
     assertThat(snapshots()).isEqualTo(made);
     assertThat(
-            fixture.runs().last(RecurringHostJob.snapshot("pair"), "host").orElseThrow().succeeded())
+            fixture
+                .runs()
+                .last(RecurringHostJob.snapshot("pair"), "host")
+                .orElseThrow()
+                .succeeded())
         .isTrue();
   }
 
@@ -1199,7 +1219,8 @@ class SnapshotSchedulerTest {
     // No space was freed, so deletion continued to the minimum of 2 and the snapshot was then
     // rejected.
     assertThat(names()).hasSize(2).first().isEqualTo("home-nightly-20260304T010000Z");
-    assertThat(fixture.results("snapshot.purge")).containsExactly(AuditResult.DONE, AuditResult.DONE);
+    assertThat(fixture.results("snapshot.purge"))
+        .containsExactly(AuditResult.DONE, AuditResult.DONE);
     assertThat(fixture.records("snapshot.create").getLast().entry().reason())
         .contains("no snapshot can be deleted");
 
@@ -1376,7 +1397,9 @@ class SnapshotSchedulerTest {
           assertThat(end.detail()).contains("too late to resume");
         });
 
-    fixture.runs().begin(RecurringHostJob.snapshot("gone"), "host", scheduled, scheduled, scheduled);
+    fixture
+        .runs()
+        .begin(RecurringHostJob.snapshot("gone"), "host", scheduled, scheduled, scheduled);
     protection().round(terms);
     assertThat(
             fixture
@@ -1597,7 +1620,8 @@ class SnapshotSchedulerTest {
     assertThat(fixture.results("snapshot.copy-out")).containsExactly(AuditResult.DONE);
 
     var dry =
-        new SnapshotOperations(fixture.changes().dryRun(true), fixture.recorder(), "uid:0", "local");
+        new SnapshotOperations(
+            fixture.changes().dryRun(true), fixture.recorder(), "uid:0", "local");
     assertThat(
             dry.restoreFiles(
                     host(), snapshot, List.of("/x"), Path.of("/tmp"), ProgressMonitor.none())

@@ -45,7 +45,9 @@ final class ServedCluster extends ClusterVolumes {
   String lumeo(String command) {
     var arguments = new ArrayList<Object>(List.of(command.split(" ")));
     arguments.addAll(List.of("--dir", nodes.directory()));
-    return await().until(() -> InProcessCli.run(arguments.toArray()), it -> it.exit() == 0).stdout();
+    return await()
+        .until(() -> InProcessCli.run(arguments.toArray()), it -> it.exit() == 0)
+        .stdout();
   }
 
   /// Waits until all nodes are up, and every extent has all its replicas.
