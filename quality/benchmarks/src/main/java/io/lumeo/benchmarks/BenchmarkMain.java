@@ -14,6 +14,7 @@ import io.lumeo.benchmarks.measurement.ClusterSelection;
 import io.lumeo.benchmarks.mounted.MountedVolumeBenchmark;
 import io.lumeo.benchmarks.overload.OverloadBenchmark;
 import io.lumeo.benchmarks.report.BenchmarkReport;
+import io.lumeo.benchmarks.report.BenchmarkRun;
 import io.lumeo.benchmarks.s3.S3Benchmark;
 import io.lumeo.benchmarks.scale.ScaleBenchmark;
 import java.io.IOException;
@@ -21,63 +22,44 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 import org.openjdk.jmh.runner.RunnerException;
 
 /// The entry point of `./dev bench`, which writes `docs/benchmarks.md`. Given part names, it runs
-/// only those parts and updates the sections that they fully cover.
+/// only those parts.
 public final class BenchmarkMain {
+  private static final List<String> ALL =
+      names(
+          "peers",
+          "tls",
+          "limits",
+          "mounted",
+          "store",
+          "cluster",
+          "reads",
+          "trees",
+          "snapshots",
+          "open",
+          "process",
+          "metadata",
+          "server",
+          "hosts");
+
   private final Path root = Path.of(System.getProperty("lumeo.root", ".")).toAbsolutePath();
   private final Path lumeo = root.resolve("bin/lumeo");
-  private final Path page = root.resolve("docs/benchmarks.md");
+  private final BenchmarkReport report = new BenchmarkReport(root.resolve("docs"));
   private final Path scratch;
 
   private BenchmarkMain(Path scratch) {
     this.scratch = scratch;
   }
 
-  /// A report section and its benchmark parts.
-  private record Chapter(String title, List<String> parts) {}
-
-  private static final Chapter HOSTS =
-      new Chapter("Host management", List.of("digest", "doctor", "agent", "ssh", "transfer"));
-
-  private static final List<Chapter> CHAPTERS =
-      List.of(
-          new Chapter("Over NBD, compared with peers", List.of("peers")),
-          new Chapter("NBD over TLS, compared with peers", List.of("tls")),
-          new Chapter("I/O limits", List.of("limits")),
-          new Chapter("Flushed writes", List.of("flushes")),
-          new Chapter("A mounted volume", List.of("mounted")),
-          new Chapter("A datanode's store", List.of("store")),
-          new Chapter("The cluster, compared with Ceph and HDFS", List.of("cluster-volumes")),
-          new Chapter("Cluster operations and failures", List.of("cluster-operations")),
-          new Chapter("An overloaded cluster", List.of("cluster-overload")),
-          new Chapter("Fairness between volumes, compared with Ceph", List.of("cluster-fairness")),
-          new Chapter("S3, compared with MinIO and SeaweedFS", List.of("cluster-s3")),
-          new Chapter("Files, compared with HDFS and MooseFS", List.of("cluster-files")),
-          new Chapter("Listing files, compared with HDFS and MooseFS", List.of("cluster-listing")),
-          new Chapter("Erasure coding", List.of("erasure")),
-          new Chapter("In process", List.of("reads", "trees", "snapshots", "open")),
-          new Chapter("The process", List.of("process")),
-          new Chapter("Check and dump", List.of("metadata")),
-          new Chapter("The server", List.of("server")),
-          HOSTS);
-
   public static void main(String[] arguments)
       throws IOException, InterruptedException, RunnerException {
     var scratch = Files.createTempDirectory("lumeo-bench");
     try {
-      var benchmarks = new BenchmarkMain(scratch);
-      if (arguments.length == 0) {
-        benchmarks.all();
-      } else {
-        benchmarks.some(names(arguments));
-      }
+      new BenchmarkMain(scratch).run(arguments.length == 0 ? ALL : names(arguments));
     } finally {
       DirectoryCleaner.delete(scratch);
     }
@@ -88,7 +70,7 @@ public final class BenchmarkMain {
     return Stream.of(arguments)
         .flatMap(name ->
             switch (name) {
-              case "hosts" -> HOSTS.parts().stream();
+              case "hosts" -> Stream.of("digest", "doctor", "agent", "ssh", "transfer");
               case "cluster" ->
                   Stream.of(
                       "cluster-volumes",
@@ -106,54 +88,35 @@ public final class BenchmarkMain {
         .toList();
   }
 
-  private void all() throws IOException, InterruptedException, RunnerException {
-    var report = new BenchmarkReport(LocalDate.now(ZoneOffset.UTC), MachineDescription.lines());
-    var sections = new ArrayList<BenchmarkReport.Section>();
-    for (var chapter : CHAPTERS) {
-      sections.add(new BenchmarkReport.Section(chapter.title(), parts(chapter.parts())));
-    }
-    BenchmarkReport.write(page, report.text(sections));
-  }
-
-  private void some(List<String> names) throws IOException, InterruptedException, RunnerException {
-    var measured = new HashMap<String, List<BenchmarkResult>>();
+  private void run(List<String> names) throws IOException, InterruptedException, RunnerException {
     for (var name : names) {
-      var figures = part(name);
-      figures.forEach(figure -> BenchmarkProgressLog.print(figure.row()));
-      measured.put(name, figures);
-      if (ClusterSelection.isPublishable() && !Boolean.getBoolean("smoke")) {
-        renew(measured); // write immediately, because a later part may fail
+      if (name.equals("page")) {
+        report.render();
+      } else {
+        measure(name);
       }
     }
   }
 
-  private void renew(Map<String, List<BenchmarkResult>> measured)
-      throws IOException, InterruptedException {
-    var report = new BenchmarkReport(LocalDate.now(ZoneOffset.UTC), MachineDescription.lines());
-    var text = Files.readString(page);
-    for (var chapter : CHAPTERS) {
-      if (measured.keySet().containsAll(chapter.parts())) {
-        var figures = chapter.parts().stream().map(measured::get).flatMap(List::stream).toList();
-        var section = new BenchmarkReport.Section(chapter.title(), figures);
-        text = report.renewed(text, section);
-      }
+  private void measure(String name) throws IOException, InterruptedException, RunnerException {
+    var build = MeasuredBuild.of(root);
+    var results = part(name);
+    results.forEach(result -> BenchmarkProgressLog.print(result.row()));
+    if (!results.isEmpty() && ClusterSelection.isPublishable() && !Boolean.getBoolean("smoke")) {
+      var after = MeasuredBuild.of(root); // bin/lumeo rebuilds when the sources change
+      report.add(
+          new BenchmarkRun(
+              name,
+              after.equals(build) ? build : build + " to " + after,
+              LocalDate.now(ZoneOffset.UTC),
+              MachineDescription.text(),
+              results));
     }
-    BenchmarkReport.write(page, text);
-  }
-
-  private List<BenchmarkResult> parts(List<String> names)
-      throws IOException, InterruptedException, RunnerException {
-    var figures = new ArrayList<BenchmarkResult>();
-    for (var name : names) {
-      figures.addAll(part(name));
-    }
-    return figures;
   }
 
   private List<BenchmarkResult> part(String name)
       throws IOException, InterruptedException, RunnerException {
     return switch (name) {
-      case "page" -> List.of(); // measures nothing, so that only the page is rendered again
       case "peers" -> new NbdServerBenchmark(lumeo, scratch).run();
       case "tls" -> NbdTlsBenchmark.run(lumeo, scratch);
       case "limits" -> IoLimitBenchmark.run(lumeo, scratch);

@@ -52,18 +52,18 @@ public record BenchmarkResult(
     return new BenchmarkResult(what, measured, Medians.ofRatios(ours, theirs), "×", target);
   }
 
-  boolean reached() {
+  public boolean reached() {
     return target.isReachedBy(value);
   }
 
-  /// A row of the report's table.
+  /// Formats the result as a row of a Markdown table.
   public String row() {
     return "| %s | %s | %s | %s | %s |"
         .formatted(what, measured, quantity(), target.description(unit), verdict());
   }
 
   /// The number with its unit.
-  String quantity() {
+  public String quantity() {
     return Double.isNaN(value) ? "–" : plain(value) + unit;
   }
 

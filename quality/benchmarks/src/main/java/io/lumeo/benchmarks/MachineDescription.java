@@ -1,9 +1,12 @@
 package io.lumeo.benchmarks;
 
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 
 /// Describes the hardware and software of a benchmark run.
@@ -12,7 +15,17 @@ final class MachineDescription {
 
   private MachineDescription() {}
 
-  static List<String> lines() throws IOException, InterruptedException {
+  /// Describes the machine, followed by any options that change the benchmark or Lumeo's JVMs.
+  static String text() throws IOException, InterruptedException {
+    var items = new ArrayList<>(lines());
+    ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+        .filter(option -> option.startsWith("-D") && !option.contains("/"))
+        .forEach(items::add);
+    Optional.ofNullable(System.getenv("LUMEO_JAVA_OPTIONS")).ifPresent(items::add);
+    return String.join("; ", items);
+  }
+
+  private static List<String> lines() throws IOException, InterruptedException {
     return List.of(
         "processor: %d × %s".formatted(Runtime.getRuntime().availableProcessors(), processor()),
         "memory: %,d MiB".formatted(ProcessStats.memory("/proc/meminfo", "MemTotal") >> 20),

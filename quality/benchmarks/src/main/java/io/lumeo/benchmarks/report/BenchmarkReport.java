@@ -1,113 +1,104 @@
 package io.lumeo.benchmarks.report;
 
 import io.lumeo.benchmarks.BenchmarkResult;
+import io.lumeo.benchmarks.BenchmarkResult.Target;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.LocalDate;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 
-/// Renders `docs/benchmarks.md`.
+/// Records runs in `benchmarks.tsv`, and renders `benchmarks.md` from it. The charts show one
+/// build: the one with which a charted part was last measured.
 ///
-/// @param date the date of the run
-/// @param machine a description of the machine
-public record BenchmarkReport(LocalDate date, List<String> machine) {
-  static final String TABLE_HEADER =
-      "| measurement : peer | medians | result | target | |\n| --- | --- | --- | --- | --- |\n";
+/// @param docs the directory of both files
+public record BenchmarkReport(Path docs) {
+  private static final List<BenchmarkChart> CHARTS =
+      List.of(
+          new BenchmarkChart("peers", "qemu-nbd qcow2", "A pool, compared with qemu-nbd on qcow2"),
+          new BenchmarkChart(
+              "cluster-volumes", "Ceph, secure", "Cluster volumes, compared with encrypted Ceph"),
+          new BenchmarkChart("cluster-s3", "MinIO", "S3, compared with MinIO"),
+          new BenchmarkChart("cluster-files", "HDFS", "Files, compared with HDFS"));
 
-  private static final String CHART = "images/benchmarks.svg";
-  private static final String MACHINE = "## The machine";
-  private static final String METHODOLOGY = "## Methodology";
+  private static final String INTRODUCTION =
+      """
+      # Benchmarks
 
-  /// A titled table of results.
-  public record Section(String title, List<BenchmarkResult> figures) {}
+      `./dev bench` generates this page from the [raw results](benchmarks.tsv), which also have other peers, CPU time, memory and recovery times.
+      See the [methods](design/benchmark-methods.md), and the [analysis](design/benchmark-analysis.md) of the missed targets.
 
-  /// Renders the results with the hand-written introduction, methodology and remarks, which are
-  /// resources. A remark starts with `- **` and a prefix of the result name. Missed targets without
-  /// a remark are flagged.
-  public String text(List<Section> sections) throws IOException {
-    var text = new StringBuilder(MACHINE).append("\n\nMeasured on ").append(date).append(".\n\n");
-    machine.forEach(line -> text.append("- ").append(line).append('\n'));
-    sections.forEach(section -> text.append(text(section, "")));
-    return page(text.toString());
+      A bar is Lumeo's rate divided by the peer's, so right of 1× is faster. A black mark is the target. Both systems run alternately, with all nodes on
+      one machine. The result is the median of the rounds' ratios, so it can differ from the ratio of the medians in parentheses.
+      """;
+
+  /// Replaces the earlier results of the run's part, and renders the page.
+  public void add(BenchmarkRun run) throws IOException {
+    var runs = new ArrayList<>(resultFile().read());
+    runs.removeIf(earlier -> earlier.part().equals(run.part()));
+    runs.add(run);
+    resultFile().write(runs);
+    render();
   }
 
-  /// Returns the page with one section replaced and annotated with its own date and machine.
-  public String renewed(String page, Section section) throws IOException {
-    var text = text(section, "Measured on %s: %s.\n\n".formatted(date, String.join("; ", machine)));
-    var measured = measured(page);
-    var begin = measured.indexOf(heading(section));
-    if (begin < 0) {
-      return page(measured + text.substring(1));
+  /// Writes the page and its charts, and deletes the charts of other builds.
+  public void render() throws IOException {
+    var runs = resultFile().read();
+    var build =
+        runs.reversed().stream()
+            .filter(run -> CHARTS.stream().anyMatch(chart -> !chart.rates(run).isEmpty()))
+            .map(BenchmarkRun::build)
+            .findFirst()
+            .orElse("none");
+    var current = runs.stream().filter(run -> run.build().equals(build)).toList();
+    var page = new StringBuilder(INTRODUCTION).append("\nBuild: **").append(build).append("**.\n");
+    Files.createDirectories(docs.resolve("images"));
+    for (var chart : CHARTS) {
+      page.append(writeChart(chart, current));
     }
-    var next = measured.indexOf("\n## ", begin + 1);
-    var rest = next < 0 ? "" : measured.substring(next);
-    return page(measured.substring(0, begin) + text + rest);
+    page.append(index("All parts measured with this build", current));
+    page.append(
+        index(
+            "Parts measured with other builds",
+            runs.stream().filter(run -> !run.build().equals(build)).toList()));
+    Files.writeString(docs.resolve("benchmarks.md"), page);
   }
 
-  /// Writes a page and its chart, with the current summary and hand-written parts.
-  public static void write(Path file, String page) throws IOException {
-    var measured = measured(page);
-    Files.writeString(file, page(measured));
-    Files.writeString(file.resolveSibling(CHART), new BenchmarkSummary(measured).chart());
-  }
-
-  private static String measured(String page) {
-    return page.substring(page.indexOf(MACHINE), page.indexOf(METHODOLOGY));
-  }
-
-  private static String heading(Section section) {
-    return "\n## " + section.title() + "\n";
-  }
-
-  private static String text(Section section, String when) {
-    var text = new StringBuilder(heading(section)).append('\n').append(when);
-    text.append(TABLE_HEADER);
-    section.figures().forEach(figure -> text.append(figure.row()).append('\n'));
-    return text.toString();
-  }
-
-  private static String page(String measured) throws IOException {
-    var remarks = resource("remarks.md");
-    var text = new StringBuilder(resource("introduction.md")).append('\n');
-    text.append(new BenchmarkSummary(measured).table());
-    text.append("\n![The results of the table, relative to their targets](" + CHART + ")\n\n");
-    text.append(measured.strip()).append("\n\n");
-    text.append(resource("methodology.md")).append('\n').append(remarks);
-    missed(measured)
-        .filter(what -> !isExplained(what, remarks))
-        .forEach(what ->
-            text.append("- **")
-                .append(what)
-                .append("** missed its target; ")
-                .append("the reason is not known yet.\n"));
-    return text.toString();
-  }
-
-  /// Returns the names of the results that missed their targets.
-  private static Stream<String> missed(String measured) {
-    return measured
-        .lines()
-        .filter(line -> line.endsWith("| **missed** |"))
-        .map(line -> line.substring(2, line.indexOf(" |")));
-  }
-
-  private static boolean isExplained(String what, String remarks) {
-    return remarks
-        .lines()
-        .filter(line -> line.startsWith("- **"))
-        .map(line -> line.substring(4, line.indexOf("**", 4)))
-        .anyMatch(what::startsWith);
-  }
-
-  private static String resource(String name) throws IOException {
-    try (var stream = BenchmarkReport.class.getResourceAsStream(name)) {
-      if (stream == null) {
-        throw new IOException("resource " + name + " is missing");
-      }
-      return new String(stream.readAllBytes(), StandardCharsets.UTF_8);
+  /// Returns the chart's section, which is empty if none of the runs has its results.
+  private String writeChart(BenchmarkChart chart, List<BenchmarkRun> runs) throws IOException {
+    var file = docs.resolve(chart.file());
+    var run = runs.stream().filter(it -> !chart.rates(it).isEmpty()).findFirst().orElse(null);
+    if (run == null) {
+      Files.deleteIfExists(file);
+      return "";
     }
+    Files.writeString(file, chart.svg(run));
+    return "\n## %1$s\n\n![%1$s](%2$s)\n\nMeasured on %3$s; %4$s.\n"
+        .formatted(chart.title(), chart.file(), run.date(), run.environment());
+  }
+
+  private static String index(String title, List<BenchmarkRun> runs) {
+    if (runs.isEmpty()) {
+      return "";
+    }
+    var table = new StringBuilder("\n## " + title + "\n\n");
+    table.append("| part | build | date | targets reached |\n| --- | --- | --- | --- |\n");
+    for (var run : runs) {
+      var targeted =
+          run.results().stream().filter(it -> !(it.target() instanceof Target.None)).toList();
+      long reached = targeted.stream().filter(BenchmarkResult::reached).count();
+      table.append(
+          "| `%s` | %s | %s | %s |\n"
+              .formatted(
+                  run.part(),
+                  run.build(),
+                  run.date(),
+                  targeted.isEmpty() ? "–" : reached + " of " + targeted.size()));
+    }
+    return table.toString();
+  }
+
+  private BenchmarkResultFile resultFile() {
+    return new BenchmarkResultFile(docs.resolve("benchmarks.tsv"));
   }
 }

@@ -3,87 +3,80 @@ package io.lumeo.benchmarks.report;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.benchmarks.BenchmarkResult;
+import io.lumeo.benchmarks.BenchmarkResult.Target;
+import io.lumeo.testing.RepositoryPaths;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.LocalDate;
-import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class BenchmarkReportTest {
-  private static final String UNKNOWN = "missed its target; the reason is not known yet";
+  @TempDir private Path docs;
 
   @Test
-  void missedTargetWithoutRemarkIsFlagged() throws IOException {
-    assertThat(page("a thing never remarked on", 0.5))
-        .contains("**missed**")
-        .contains("- **a thing never remarked on** " + UNKNOWN);
-  }
+  void chartsShowOnlyTheLatestBuild() throws IOException {
+    add("peers", "old", "read : qemu-nbd qcow2");
+    add("cluster-s3", "new", "PUT : MinIO");
+    assertThat(docs.resolve("images/benchmark-peers.svg")).doesNotExist();
+    assertThat(read("benchmarks.md"))
+        .doesNotContain("benchmark-peers.svg")
+        .containsSubsequence(
+            "**new**",
+            "benchmark-cluster-s3.svg",
+            "other builds",
+            "| `peers` | old | 2026-12-30 | 0 of 1 |");
 
-  @Test
-  void missedTargetIsExplainedByItsRemark() throws IOException {
-    assertThat(page("256 KiB sequential read : qemu-nbd qcow2", 1.2))
-        .contains("**missed**")
-        .contains("- **256 KiB sequential**")
-        .doesNotContain(UNKNOWN);
-  }
-
-  @Test
-  void metTargetNeedsNoRemark() throws IOException {
-    assertThat(page("a thing never remarked on", 1.6))
-        .contains("| reached |")
-        .doesNotContain(UNKNOWN);
+    add("peers", "new", "read : qemu-nbd qcow2");
+    assertThat(read("benchmarks.md"))
+        .contains("benchmark-peers.svg", "benchmark-cluster-s3.svg")
+        .doesNotContain("other builds");
   }
 
   @Test
-  void aSectionThatIsMeasuredAgainTakesItsPlace() throws IOException {
-    var old = page("a thing never remarked on", 0.5);
-    var report = new BenchmarkReport(LocalDate.of(2026, 12, 19), List.of("processor: two"));
-    var figure =
-        new BenchmarkResult("another", "1/s", 2, "×", new BenchmarkResult.Target.AtLeast(1.5));
-
-    var added = report.renewed(old, new BenchmarkReport.Section("The server", List.of(figure)));
-    assertThat(added)
-        .startsWith(old.substring(0, old.indexOf("\n## Methodology")))
-        .contains("## The server\n\nMeasured on 2026-12-19: processor: two.\n\n| measurement")
-        .contains("- **a thing never remarked on** " + UNKNOWN);
-
-    var renewed = report.renewed(added, new BenchmarkReport.Section("Over NBD", List.of(figure)));
-    assertThat(renewed).doesNotContain("a thing never remarked on").containsOnlyOnce("## Over NBD");
-    assertThat(report.renewed(renewed, new BenchmarkReport.Section("Over NBD", List.of(figure))))
-        .isEqualTo(renewed);
+  void partWithoutAChartDoesNotRemoveTheCharts() throws IOException {
+    add("cluster-s3", "old", "PUT : MinIO");
+    add("erasure", "new", "encode");
+    assertThat(read("benchmarks.md"))
+        .containsSubsequence(
+            "**old**", "benchmark-cluster-s3.svg", "other builds", "| `erasure` | new |");
   }
 
   @Test
-  void summaryRepeatsTheLatestResult() throws IOException {
-    var name = "S3 ListObjectsV2 : MinIO";
-    var old = page("another", 1);
-    assertThat(summary(old))
-        .contains("| " + name + " | not measured |")
-        .doesNotContain("another |");
-
-    var figure = new BenchmarkResult(name, "2/s", 2, "×", new BenchmarkResult.Target.AtLeast(1));
-    var renewed =
-        new BenchmarkReport(LocalDate.of(2026, 12, 19), List.of())
-            .renewed(old, new BenchmarkReport.Section("S3", List.of(figure)));
-    assertThat(summary(renewed)).contains(figure.row());
+  void chartHasOnlyTheRatesAgainstItsPeer() throws IOException {
+    add("cluster-s3", "new", "PUT <1 KiB : MinIO", "PUT, CPU time : MinIO", "GET : SeaweedFS");
+    assertThat(read("images/benchmark-cluster-s3.svg"))
+        .contains("PUT &lt;1 KiB", "M585 12H535", "0.50×")
+        .doesNotContain("CPU", "GET");
   }
 
   @Test
-  void chartShowsALongerTimeAsWorse() {
-    var figure =
-        new BenchmarkResult(
-            "a million files listed : HDFS", "3 s", 3, "×", new BenchmarkResult.Target.AtMost(1.5));
-    assertThat(new BenchmarkSummary(figure.row()).chart()).contains("h-90\"", ">3.00×<");
+  void publishedPageMatchesTheRawResults() throws IOException {
+    var published = RepositoryPaths.root().resolve("docs");
+    new BenchmarkResultFile(docs.resolve("benchmarks.tsv"))
+        .write(new BenchmarkResultFile(published.resolve("benchmarks.tsv")).read());
+    new BenchmarkReport(docs).render();
+    try (var files = Files.walk(docs)) {
+      assertThat(files.filter(Files::isRegularFile))
+          .as("./dev bench page renders these files")
+          .allSatisfy(file ->
+              assertThat(published.resolve(docs.relativize(file))).hasSameBinaryContentAs(file));
+    }
   }
 
-  private static String summary(String page) {
-    return page.substring(0, page.indexOf("## The machine"));
+  private void add(String part, String build, String... names) throws IOException {
+    var results =
+        Stream.of(names)
+            .map(name ->
+                new BenchmarkResult(name, "1/s beside 2/s", 0.5, "×", new Target.AtLeast(1)))
+            .toList();
+    new BenchmarkReport(docs)
+        .add(new BenchmarkRun(part, build, LocalDate.of(2026, 12, 30), "two cores", results));
   }
 
-  private static String page(String what, double ratio) throws IOException {
-    var figure =
-        new BenchmarkResult(
-            what, "2/s beside 1/s", ratio, "×", new BenchmarkResult.Target.AtLeast(1.5));
-    return new BenchmarkReport(LocalDate.of(2026, 11, 27), List.of("processor: one"))
-        .text(List.of(new BenchmarkReport.Section("Over NBD", List.of(figure))));
+  private String read(String file) throws IOException {
+    return Files.readString(docs.resolve(file));
   }
 }
