@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.common.json.Json;
+import io.lumeo.testing.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Backups over REST.
+@Slow
 class BackupApiTest {
   private static final String REPOSITORIES = "/api/v1/repositories";
   private static final String VAULT = REPOSITORIES + "/vault";

@@ -27,6 +27,7 @@ import io.lumeo.cluster.protocol.ReplicaState;
 import io.lumeo.common.json.Json;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.Nightly;
+import io.lumeo.testing.Slow;
 import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.ByteArrayInputStream;
@@ -49,6 +50,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests backup, restore and the restore drill on a real cluster.
+@Slow
 class ClusterBackupTest {
   private static final byte[] TEXT = "kept in a segment".getBytes(StandardCharsets.UTF_8);
 

@@ -17,6 +17,7 @@ import io.lumeo.cluster.protocol.GatewayRequest;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.testing.RecordSamples;
+import io.lumeo.testing.Slow;
 import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.IOException;
@@ -41,6 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// The administrative commands of `lumeo cluster`, on a real cluster whose nodes come and go.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Slow
 class ClusterCommandsTest {
   private ClusterFixture cluster;
 

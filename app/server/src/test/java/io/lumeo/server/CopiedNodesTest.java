@@ -12,6 +12,7 @@ import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.node.NodeSupervisor;
 import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.testing.Slow;
 import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Nodes of a real cluster that run from copies of their directories.
+@Slow
 class CopiedNodesTest {
   private static final String CONFIG = " DIR/export -config DIR/c/configs/master-1.json";
 

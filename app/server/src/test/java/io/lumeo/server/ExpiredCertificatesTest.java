@@ -7,6 +7,7 @@ import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.network.CertificateAuthority;
 import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.node.InProcessCluster;
+import io.lumeo.testing.Slow;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The commands that recover a cluster whose certificates have expired.
+@Slow
 class ExpiredCertificatesTest {
   @TempDir Path directory;
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.common.json.Json;
 import io.lumeo.server.ApiDocument.Operation;
 import io.lumeo.server.ServerFixture.Reply;
+import io.lumeo.testing.Slow;
 import io.lumeo.testing.TestRepetitions;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Sends malicious input in every parameter of every operation. The server must reject or execute
 /// each request without an internal error.
+@Slow
 class HostileInputTest {
   private static final String LONG = "x".repeat(50_000);
 

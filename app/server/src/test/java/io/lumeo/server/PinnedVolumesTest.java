@@ -11,6 +11,7 @@ import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.testing.Slow;
 import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Pinned volumes by the shared commands, on a real datanode that gets a performance tier.
+@Slow
 class PinnedVolumesTest {
   private static final String CREATE = "volume create %s %s -O replicas=1,pinned";
 

@@ -12,6 +12,7 @@ import io.lumeo.http.TlsCertificateFiles;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.Slow;
 import io.lumeo.thin.volume.PoolFiles;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Grants to NBD clients with certificates, on a pool, on a cluster and through the REST API.
+@Slow
 class RemoteAccessTest {
   private static final MemorySegment DATA = MemorySegment.ofArray(new byte[512]);
 

@@ -12,6 +12,7 @@ import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.SoftwareVersion;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.testing.Slow;
 import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.IOException;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// `lumeo cluster upgrade` on a cluster in this process, whose nodes all run this version.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Slow
 class RollingUpgradeTest {
   private final List<String> restarted = new ArrayList<>();
   private ClusterFixture cluster;

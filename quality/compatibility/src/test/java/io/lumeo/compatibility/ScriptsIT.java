@@ -405,7 +405,7 @@ class ScriptsIT {
         "echo \"$*\"; echo 'Tests run: 3, Failures: 0, Errors: 0, Skipped: 0'");
 
     assertThat(run(script, javaHome(), "test").expectSuccess().stdout())
-        .contains(" verify\n")
+        .contains(" verify -DexcludedGroups=nightly,slow\n")
         .endsWith("3 tests passed, 0 failed, 0 skipped\ntest: passed\n");
   }
 

@@ -14,6 +14,7 @@ import io.lumeo.problem.ProblemCode;
 import io.lumeo.simulation.SimulatedCluster.Shape;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.testing.SimulatedPort;
+import io.lumeo.testing.Slow;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -29,6 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests a cluster whose links or disks are saturated, in simulated time. Sizes and bandwidths are
 /// scaled down by 64. The volumes allow writes on one replica, so nothing hides an eviction.
+@Slow
 class OverloadTest {
   private static final int BLOCK = 4096;
   private static final int MIB = 4 * BLOCK;

@@ -2,12 +2,14 @@ package io.lumeo.cluster.consensus;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Slow
 class RaftPeerRouterTest {
   @TempDir Path directory;
 

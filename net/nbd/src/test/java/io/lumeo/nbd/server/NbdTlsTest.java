@@ -12,6 +12,7 @@ import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.nbd.protocol.NbdCommand;
 import io.lumeo.nbd.protocol.NbdError;
 import io.lumeo.nbd.protocol.NbdProtocol;
+import io.lumeo.testing.Slow;
 import io.lumeo.testing.TestCertificate;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -188,6 +189,7 @@ class NbdTlsTest {
 
   /// Both sides update their keys after some hundred gigabytes.
   @Test
+  @Slow
   void connectionSurvivesKeyUpdates() throws IOException {
     try (var client = RawNbdClient.negotiating(required)) {
       var socket = client.startTls(trusted.context(), "TLSv1.3");

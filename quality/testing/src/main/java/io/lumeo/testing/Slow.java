@@ -1,0 +1,16 @@
+package io.lumeo.testing;
+
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import org.junit.jupiter.api.Tag;
+
+/// Marks a test that `./dev test` runs only when it is selected by name. `./dev check` runs it, and
+/// counts its coverage.
+///
+/// Use it for a test of ten seconds or more whose subject also has faster tests.
+@Target({ElementType.TYPE, ElementType.METHOD})
+@Retention(RetentionPolicy.RUNTIME)
+@Tag("slow")
+public @interface Slow {}
