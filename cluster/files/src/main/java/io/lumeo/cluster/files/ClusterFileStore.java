@@ -502,10 +502,9 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
         if (next < 0) {
           var etag = EtagCalculator.of(digest);
           var change = atEnd.get();
-          return new UploadResult(
-              bridge.call(() -> pendingUpload.finish(bytes, kept, etag, name, change)),
-              sizeBytes,
-              etag);
+          var reply = bridge.call(() -> pendingUpload.finish(bytes, kept, etag, name, change));
+          prefetched.add(reply);
+          return new UploadResult(reply, sizeBytes, etag);
         }
         earlier = appended;
         in.unread(next);
@@ -582,6 +581,8 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
 
   private ClusterFileRequest.ChangeReply change(ClusterFileChange change) throws IOException {
     prefetched.clear();
-    return bridge.call(() -> client.change(change));
+    var reply = bridge.call(() -> client.change(change));
+    prefetched.add(reply);
+    return reply;
   }
 }

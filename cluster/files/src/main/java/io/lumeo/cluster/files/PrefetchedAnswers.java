@@ -2,6 +2,7 @@ package io.lumeo.cluster.files;
 
 import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
+import io.lumeo.cluster.protocol.files.S3PropertyKeys;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -12,10 +13,15 @@ final class PrefetchedAnswers {
   private final Map<ClusterFileRequest<?>, Record> replies = new ConcurrentHashMap<>();
   private final Map<String, DirectoryStorageRule> rules = new ConcurrentHashMap<>();
 
-  /// Creates an instance without answers.
-  PrefetchedAnswers() {}
+  private final boolean servesOneRequest;
+
+  /// Creates an instance that never has answers.
+  PrefetchedAnswers() {
+    servesOneRequest = false;
+  }
 
   PrefetchedAnswers(ClusterFileRequest.Prefetch request, ClusterFileRequest.PrefetchReply reply) {
+    servesOneRequest = true;
     var version = reply.version();
     var spans = reply.spans();
     put(
@@ -39,6 +45,17 @@ final class PrefetchedAnswers {
 
   @Nullable DirectoryStorageRule takeRule(String path) {
     return rules.remove(path);
+  }
+
+  /// Adds the answers that came with the reply to a change.
+  void add(ClusterFileRequest.ChangeReply reply) {
+    var bucket = reply.bucket();
+    if (servesOneRequest && bucket != null) {
+      rules.put(bucket.name() + "/", bucket.rule());
+      put(
+          new ClusterFileRequest.GetProperty(S3PropertyKeys.VERSIONING + bucket.name()),
+          bucket.versioning());
+    }
   }
 
   void clear() {

@@ -61,7 +61,8 @@ public interface VersionedFileStore {
   /// each [#property].
   ///
   /// Use the view for one client request, on one thread. It gives each answer once. The first call
-  /// that must go to the masters discards the rest, so the view never returns to an older state.
+  /// that must go to the masters discards the rest, so the view never returns to an older state. A
+  /// change that creates a version brings new answers for its bucket's rule and versioning.
   ///
   /// @throws IOException if no leader responds
   VersionedFileStore prefetch(String path, String directory, List<String> properties)

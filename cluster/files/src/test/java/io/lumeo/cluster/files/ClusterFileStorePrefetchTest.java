@@ -14,11 +14,14 @@ import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.ReplicaLocation;
 import io.lumeo.cluster.protocol.RpcTransport;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileSpan;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
+import io.lumeo.cluster.protocol.files.S3PropertyKeys;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -117,6 +120,17 @@ class ClusterFileStorePrefetchTest implements RpcTransport {
     assertThat(sent).containsExactly("Prefetch", "Head");
   }
 
+  @Test
+  void onlyAViewKeepsTheBucketStateOfAChange() throws IOException {
+    for (var files : List.of(prefetch(), store)) {
+      files.delete(FILE.path(), FilePrecondition.NONE);
+      files.rule("b/");
+      assertThat(files.property(S3PropertyKeys.VERSIONING + "b")).hasValue("value");
+    }
+    assertThat(sent)
+        .containsExactly("Prefetch", "ApplyChange", "ApplyChange", "ListRules", "GetProperty");
+  }
+
   private VersionedFileStore prefetch() throws IOException {
     return store.prefetch(FILE.path(), "b/", List.of("key"));
   }
@@ -150,8 +164,14 @@ class ClusterFileStorePrefetchTest implements RpcTransport {
           new ClusterFileRequest.RuleList(List.of(DirectoryStorageRule.DEFAULT));
       case ClusterFileRequest.Head _ -> new ClusterFileRequest.VersionReply(FILE, false);
       case ClusterFileRequest.LocateSpans _ -> SPANS;
+      case ClusterFileRequest.ApplyChange(_, ClusterFileChange.Delete _) ->
+          new ClusterFileRequest.ChangeReply(
+              FILE.id(),
+              Instant.EPOCH,
+              FILE,
+              new ClusterFileRequest.BucketState("b", DirectoryStorageRule.DEFAULT, value));
       case ClusterFileRequest.ApplyChange _ ->
-          new ClusterFileRequest.ChangeReply(0, Instant.EPOCH, null);
+          new ClusterFileRequest.ChangeReply(0, Instant.EPOCH, null, null);
       case DatanodeRequest.Read _ -> new DatanodeRequest.DataReply(MemorySegment.ofArray(DATA));
       default -> throw new AssertionError("unexpected request " + request);
     };

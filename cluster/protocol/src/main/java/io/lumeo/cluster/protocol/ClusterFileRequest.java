@@ -31,7 +31,13 @@ public sealed interface ClusterFileRequest<R extends Record> extends ClusterRequ
   ///
   /// @param id the id of the created object
   /// @param version the version with this id, if the object is a version and still exists
-  record ChangeReply(long id, Instant at, @Nullable FileVersion version) {}
+  /// @param bucket that of the version, if any; since protocol 1.2
+  record ChangeReply(
+      long id, Instant at, @Nullable FileVersion version, @Nullable BucketState bucket) {}
+
+  /// The versioning of a top-level directory just after a change, which S3 needs for its response.
+  /// The commit has confirmed the leadership, so this saves two linearizable queries.
+  record BucketState(String name, DirectoryStorageRule rule, PropertyValue versioning) {}
 
   // Queries
 

@@ -17,6 +17,7 @@ import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.cluster.protocol.files.S3PropertyKeys;
 import io.lumeo.problem.RemedyAction;
 import java.time.Instant;
 import java.util.List;
@@ -137,8 +138,19 @@ public final class FileRequestHandler {
     }
     var at = clock.timeOf(change);
     return term.propose(new ClusterMetadataCommand.ChangeFiles(id, change, at))
-        .thenApply(
-            applied -> new ClusterFileRequest.ChangeReply(applied.pid(), at, applied.file()));
+        .thenApply(applied ->
+            new ClusterFileRequest.ChangeReply(
+                applied.pid(), at, applied.file(), bucketOf(applied.file())));
+  }
+
+  private ClusterFileRequest.@Nullable BucketState bucketOf(@Nullable FileVersion file) {
+    if (file == null || !file.path().contains("/")) {
+      return null;
+    }
+    var name = file.path().substring(0, file.path().indexOf('/'));
+    var versioning = files().property(S3PropertyKeys.VERSIONING + name).orElse(null);
+    return new ClusterFileRequest.BucketState(
+        name, files().rule(name + "/"), new ClusterFileRequest.PropertyValue(versioning));
   }
 
   /// Skips the leadership check for known versions. Their data is immutable and readers verify it,
