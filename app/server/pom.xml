@@ -192,6 +192,19 @@
               </fileMappers>
             </configuration>
           </execution>
+          <execution>
+            <!-- Likewise. RocksDB picks its library from java.library.path. -->
+            <id>rocksdb</id>
+            <phase>package</phase>
+            <goals>
+              <goal>unpack-dependencies</goal>
+            </goals>
+            <configuration>
+              <includeArtifactIds>rocksdbjni</includeArtifactIds>
+              <includes>librocksdbjni-linux64.so,librocksdbjni-linux-aarch64.so</includes>
+              <outputDirectory>${project.basedir}/target/lumeo/native/rocksdb</outputDirectory>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
       <plugin>

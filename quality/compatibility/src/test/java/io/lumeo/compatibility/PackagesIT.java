@@ -66,6 +66,16 @@ class PackagesIT {
     return ExternalTool.of(command);
   }
 
+  /// An export loads the library before it looks for a log. The JAR has none to extract.
+  private static void loadsRocksDb(ExternalTool lumeo, Path config, String seenAs)
+      throws IOException {
+    Files.writeString(config, "node_id: master-1\ndata_dir: master-1\n");
+    lumeo.run("cluster", "init", seenAs + ".admin", "--config", seenAs).expectSuccess();
+    assertThat(
+            lumeo.run("cluster", "export-master", seenAs + ".export", "--config", seenAs).stderr())
+        .contains("has no Raft log");
+  }
+
   private static Path made(String glob) throws IOException {
     return find(dist(Boolean.getBoolean("nightly")), glob);
   }
@@ -91,6 +101,9 @@ class PackagesIT {
             List.of("env", "-i", "PATH=/usr/bin:/bin", home.resolve("bin/lumeo").toString()));
     assertThat(bare.run("--version").expectSuccess().stdout()).startsWith("lumeo ");
     serves(bare, scratch.resolve("served by the archive"));
+    assertThat(home.resolve("native/rocksdb").toFile().list()).hasSize(1);
+    assertThat(Files.size(find(home.resolve("lib"), "rocksdbjni-*.jar"))).isLessThan(2 << 20);
+    loadsRocksDb(bare, home.resolve("master.yaml"), home.resolve("master.yaml").toString());
   }
 
   @Test
@@ -118,7 +131,7 @@ class PackagesIT {
         .noneMatch(name -> name.matches("(junit|vite).*"));
     assertThat(home.resolve("share/doc/THIRD-PARTY-NOTICES.txt"))
         .content(ISO_8859_1)
-        .contains("info.picocli:picocli", "Apache Ratis", "Meta Platforms");
+        .contains("info.picocli:picocli", "Apache Ratis", "Meta Platforms", "The LevelDB Authors");
   }
 
   @Nightly
@@ -329,6 +342,7 @@ class PackagesIT {
     }
     Files.createDirectories(root.resolve("proc"));
     var lumeo = in(root, "10001:10001", "/opt/lumeo/runtime/bin/java", "@/etc/lumeo.options");
+    loadsRocksDb(lumeo, root.resolve("tmp/master.yaml"), "/tmp/master.yaml");
     var server = lumeo.start("up", "/data", "--nbd", "unix", "--rest", "0");
     try (server) {
       server.await(() -> Files.exists(root.resolve("data/server.json")));

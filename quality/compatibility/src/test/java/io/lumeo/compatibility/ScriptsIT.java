@@ -153,7 +153,8 @@ class ScriptsIT {
       assertThat(arguments).contains("@" + scratch.resolve("lumeo").resolve(file));
       assertThat(RepositoryPaths.path(Path.of("app/server/src/main/lumeo", file)))
           .content()
-          .doesNotContain("TieredStopAtLevel");
+          .doesNotContainPattern(
+              file.contains("command") ? "TieredStopAtLevel" : "XX:Tier|AOTReplayTraining");
     }
   }
 
