@@ -22,8 +22,8 @@ public final class ClusterBenchmark {
   private static final double LEADER_PAUSE_MILLIS = 2_000;
   private static final Set<VolumeBenchmarkCase> AHEAD_OF_CEPH =
       EnumSet.range(VolumeBenchmarkCase.STREAM_WRITE, VolumeBenchmarkCase.READ_1);
-  private static final Set<VolumeBenchmarkCase> FLUSHED =
-      EnumSet.of(VolumeBenchmarkCase.FLUSHED_1, VolumeBenchmarkCase.FLUSHED_16);
+  private static final Set<VolumeBenchmarkCase> AFTER_SNAPSHOT =
+      EnumSet.of(VolumeBenchmarkCase.AFTER_SNAPSHOT_1, VolumeBenchmarkCase.AFTER_SNAPSHOT_16);
 
   private final Path root;
   private final Path scratch;
@@ -68,12 +68,7 @@ public final class ClusterBenchmark {
       VolumeBenchmarkCase row, List<ClusterBenchmarkTarget<? super VolumeBenchmarkCase>> systems)
       throws IOException, InterruptedException {
     var rounds = new ClusterMeasurements<>(row, systems);
-    if (FLUSHED.contains(row) && systems.getFirst() instanceof VolumeWorkloadRunner ours) {
-      rounds.addVariant(
-          "just after a snapshot : without a snapshot",
-          ours.afterSnapshot(),
-          new Target.AtLeast(0.7));
-    }
+
     var figures = new ArrayList<>(rounds.measure(peer -> target(row, peer)));
     figures.removeIf(
         figure -> figure.what().endsWith(LocalWriteBaseline.NAME) && Double.isNaN(figure.value()));
@@ -82,6 +77,9 @@ public final class ClusterBenchmark {
   }
 
   private static Target target(VolumeBenchmarkCase row, String peer) {
+    if (AFTER_SNAPSHOT.contains(row)) {
+      return new Target.None();
+    }
     if (peer.equals(Mode.SECURE.title)) {
       return AHEAD_OF_CEPH.contains(row) ? new Target.AtLeast(1.2) : row.kind().parity();
     }

@@ -14,6 +14,10 @@ enum VolumeBenchmarkCase implements BenchmarkCase {
   WRITE_1("4 KiB random write, no flush, depth 1", Kind.RATE, "%,.0f/s"),
   FLUSHED_16("4 KiB random write, each flushed, depth 16", Kind.RATE, "%,.0f/s"),
   FLUSHED_1("4 KiB random write, each flushed, depth 1", Kind.RATE, "%,.0f/s"),
+  AFTER_SNAPSHOT_16(
+      "4 KiB random write, each flushed, depth 16, just after a snapshot", Kind.RATE, "%,.0f/s"),
+  AFTER_SNAPSHOT_1(
+      "4 KiB random write, each flushed, depth 1, just after a snapshot", Kind.RATE, "%,.0f/s"),
   MEMORY_OF_DATANODE("memory of a datanode", Kind.ONCE, "%,.0f MiB"),
   MEMORY_OF_MASTER("memory of a master", Kind.ONCE, "%,.0f MiB"),
   MEMORY_OF_ALL("memory of all nodes", Kind.ONCE, "%,.0f MiB"),

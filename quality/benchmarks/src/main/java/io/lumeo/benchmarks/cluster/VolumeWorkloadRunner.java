@@ -75,7 +75,10 @@ final class VolumeWorkloadRunner implements ClusterBenchmarkTarget<VolumeBenchma
       case READ_16 -> random(FULL, STREAM_BYTES, "randread", List.of("--iodepth=16"));
       case WRITE_1 -> randomWrites(FULL, List.of("--iodepth=1", "--end_fsync=1"));
       case WRITE_16 -> randomWrites(FULL, List.of("--iodepth=16", "--end_fsync=1"));
-      case FLUSHED_1, FLUSHED_16 -> flushedWrites(FULL, row);
+      case FLUSHED_1 -> randomWrites(FULL, cluster.durableWrites(1));
+      case FLUSHED_16 -> randomWrites(FULL, cluster.durableWrites(16));
+      case AFTER_SNAPSHOT_1 -> writesAfterSnapshot(1);
+      case AFTER_SNAPSHOT_16 -> writesAfterSnapshot(16);
       case MEMORY_OF_DATANODE ->
           BenchmarkSample.of(residentMebibytes(cluster.datanodes()).getMax());
       case MEMORY_OF_MASTER -> BenchmarkSample.of(residentMebibytes(cluster.masters()).getMax());
@@ -90,32 +93,6 @@ final class VolumeWorkloadRunner implements ClusterBenchmarkTarget<VolumeBenchma
       case DATANODE_KILLED ->
           BenchmarkSample.of(
               pausesAroundKill(List.of(overwriter()), cluster.fullestDatanode()).getFirst());
-    };
-  }
-
-  /// Returns a view of this cluster that takes a snapshot before each round of flushed writes. It
-  /// uses a volume of its own, so that the other rounds write to unshared blocks.
-  ClusterBenchmarkTarget<VolumeBenchmarkCase> afterSnapshot() {
-    return new ClusterBenchmarkTarget<>() {
-      @Override
-      public String name() {
-        return cluster.name() + ", snapshot";
-      }
-
-      @Override
-      public void prepare(VolumeBenchmarkCase row) throws IOException, InterruptedException {
-        filled(SNAPSHOTTED, FULL_BYTES);
-      }
-
-      @Override
-      public BenchmarkSample measure(VolumeBenchmarkCase row)
-          throws IOException, InterruptedException {
-        snapshot(SNAPSHOTTED);
-        return flushedWrites(SNAPSHOTTED, row);
-      }
-
-      @Override
-      public void close() {}
     };
   }
 
@@ -153,10 +130,10 @@ final class VolumeWorkloadRunner implements ClusterBenchmarkTarget<VolumeBenchma
     return job(volume, bytes, "--rw=" + direction, "--bs=1M", "--iodepth=16", "--end_fsync=1");
   }
 
-  private BenchmarkSample flushedWrites(String volume, VolumeBenchmarkCase row)
-      throws IOException, InterruptedException {
-    return randomWrites(
-        volume, cluster.durableWrites(row == VolumeBenchmarkCase.FLUSHED_1 ? 1 : 16));
+  /// Uses a volume of its own, so that the other cases write to unshared blocks.
+  private BenchmarkSample writesAfterSnapshot(int depth) throws IOException, InterruptedException {
+    snapshot(filled(SNAPSHOTTED, FULL_BYTES));
+    return randomWrites(SNAPSHOTTED, cluster.durableWrites(depth));
   }
 
   private BenchmarkSample randomWrites(String volume, List<String> how)

@@ -12,7 +12,7 @@ public interface BenchmarkCase {
     THROUGHPUT,
     /// Measured in rounds; lower is better.
     TIME,
-    /// Measured once; lower is better.
+    /// Measured once, without a warm-up; for [#parity], lower is better.
     ONCE;
 
     /// Returns the target of being at least as good as a peer.
@@ -29,4 +29,9 @@ public interface BenchmarkCase {
 
   /// A value with its unit.
   String text(double value);
+
+  /// Whether the warm-up may take minutes; see [JitWarmUp#untilSteady].
+  default boolean needsSteadyState() {
+    return false;
+  }
 }

@@ -21,13 +21,10 @@ import java.util.function.ToDoubleFunction;
 public final class ClusterMeasurements<R extends BenchmarkCase> {
   private static final int ROUNDS = Integer.getInteger("rounds", 3);
 
-  private record Variant<R extends BenchmarkCase>(
-      String comparison, ClusterBenchmarkTarget<? super R> system, Target target) {}
-
   private final R row;
   private final List<ClusterBenchmarkTarget<? super R>> systems;
   private final String ours;
-  private final List<Variant<R>> variants = new ArrayList<>();
+
   private final Map<String, JitWarmUp> warmUps = new HashMap<>();
 
   /// The samples by system name, for the systems that support this case.
@@ -40,16 +37,8 @@ public final class ClusterMeasurements<R extends BenchmarkCase> {
     this.ours = systems.getFirst().name();
   }
 
-  /// Adds another way to run the case on the first system, to be compared with the usual way.
-  ///
-  /// @param comparison follows the title of the case in the result
-  public void addVariant(
-      String comparison, ClusterBenchmarkTarget<? super R> system, Target target) {
-    variants.add(new Variant<>(comparison, system, target));
-  }
-
-  /// Warms up and measures all systems. Returns the comparisons with each peer and variant, the CPU
-  /// times, and the cold result.
+  /// Warms up and measures all systems. Returns the comparisons with each peer, the CPU times, and
+  /// the cold result.
   ///
   /// @param target maps the name of a peer to the target
   public List<BenchmarkResult> measure(Function<String, Target> target)
@@ -60,13 +49,7 @@ public final class ClusterMeasurements<R extends BenchmarkCase> {
         .ifPresent(median -> {
           var peers = systems.subList(1, systems.size());
           peers.forEach(peer -> results.add(beside(peer, median, target.apply(peer.name()))));
-          variants.forEach(one ->
-              results.add(
-                  ratio(
-                      row.title() + ", " + one.comparison(),
-                      one.system().name(),
-                      ours,
-                      one.target())));
+
           peers.stream()
               .map(ClusterBenchmarkTarget::name)
               .filter(peer -> hasCpuTime(ours) && hasCpuTime(peer))
@@ -86,13 +69,16 @@ public final class ClusterMeasurements<R extends BenchmarkCase> {
 
   private void measureAll() throws IOException, InterruptedException {
     var able = new ArrayList<>(systems);
-    variants.forEach(variant -> able.add(variant.system()));
+
     able.removeIf(one -> one.unsupportedReason(row).isPresent());
     boolean once = row.kind() == Kind.ONCE;
     for (var one : able) {
       one.prepare(row);
       if (!once) {
-        warmUps.put(one.name(), JitWarmUp.run(() -> sample(one, "warm-up").value()));
+        JitWarmUp.Round round = () -> sample(one, "warm-up").value();
+        warmUps.put(
+            one.name(),
+            row.needsSteadyState() ? JitWarmUp.untilSteady(round) : JitWarmUp.run(round));
       }
     }
     for (int round = 1; round <= (once ? 1 : ROUNDS); round++) {

@@ -18,6 +18,8 @@ public record JitWarmUp(double cold, int rounds, double compilerLoad) {
   private static final double SETTLED_LOAD = 0.05;
   private static final int MAX_ROUNDS = 30;
   private static final Duration TIME_LIMIT = Duration.ofSeconds(Long.getLong("warmup", 20));
+  private static final int STEADY_ROUNDS = 5;
+  private static final Duration STEADY_TIME_LIMIT = Duration.ofSeconds(Long.getLong("warmup", 300));
 
   /// Runs the workload once and returns its value.
   public interface Round {
@@ -34,6 +36,22 @@ public record JitWarmUp(double cold, int rounds, double compilerLoad) {
         && System.nanoTime() - began < TIME_LIMIT.toNanos()) {
       last = once(round);
       rounds++;
+    }
+    return new JitWarmUp(first.cold, rounds, last.compilerLoad);
+  }
+
+  /// Waits for several quiet rounds in a row. At a low request rate, methods take minutes to reach
+  /// the compiler's thresholds, with pauses in between.
+  public static JitWarmUp untilSteady(Round round) throws IOException, InterruptedException {
+    long began = System.nanoTime();
+    var first = once(round);
+    var last = first;
+    int rounds = 1;
+    int quiet = 0;
+    while (quiet < STEADY_ROUNDS && System.nanoTime() - began < STEADY_TIME_LIMIT.toNanos()) {
+      last = once(round);
+      rounds++;
+      quiet = last.compilerLoad > SETTLED_LOAD ? 0 : quiet + 1;
     }
     return new JitWarmUp(first.cold, rounds, last.compilerLoad);
   }

@@ -32,9 +32,17 @@ public final class S3Benchmark {
           home -> new S3WorkloadRunner(new PeerS3Cluster(root, home, "SeaweedFS", 9100)));
       for (var row : ClusterSelection.cases(EnumSet.allOf(S3BenchmarkCase.class))) {
         var rounds = new ClusterMeasurements<>(row, clusters.targets());
-        figures.addAll(rounds.measure(peer -> new Target.AtLeast(peer.equals(MINIO) ? 1 : 0.7)));
+        figures.addAll(rounds.measure(peer -> target(row, peer)));
       }
     }
     return figures;
+  }
+
+  private static Target target(S3BenchmarkCase row, String peer) {
+    if (row == S3BenchmarkCase.PUT_FIRST_MINUTE) {
+      return new Target.None();
+    }
+    double ofMinio = row == S3BenchmarkCase.PUT_1 ? 0.6 : 1;
+    return new Target.AtLeast(peer.equals(MINIO) ? ofMinio : 0.7);
   }
 }

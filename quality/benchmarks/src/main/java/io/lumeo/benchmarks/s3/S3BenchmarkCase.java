@@ -5,6 +5,7 @@ import io.lumeo.benchmarks.measurement.BenchmarkCase;
 /// The S3 measurements, in execution order. Many clients come first, because they warm up a JVM
 /// sooner.
 enum S3BenchmarkCase implements BenchmarkCase {
+  PUT_FIRST_MINUTE("S3 PUT 4 KiB, 16 clients, first minute", Kind.ONCE, "%,.0f/s"),
   PUT_16("S3 PUT 4 KiB, 16 clients", Kind.RATE, "%,.0f/s"),
   PUT_1("S3 PUT 4 KiB, 1 client", Kind.RATE, "%,.0f/s"),
   GET_16("S3 GET 4 KiB, 16 clients", Kind.RATE, "%,.0f/s"),
@@ -36,5 +37,10 @@ enum S3BenchmarkCase implements BenchmarkCase {
   @Override
   public String text(double value) {
     return format.formatted(value);
+  }
+
+  @Override
+  public boolean needsSteadyState() {
+    return this == PUT_16 || this == PUT_1;
   }
 }

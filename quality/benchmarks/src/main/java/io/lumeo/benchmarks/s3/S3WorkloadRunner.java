@@ -60,13 +60,14 @@ final class S3WorkloadRunner implements ClusterBenchmarkTarget<S3BenchmarkCase> 
     switch (row) {
       case GET_1, GET_16, LIST -> store(SMALL, 16);
       case GET_LARGE -> store(LARGE, 2);
-      case PUT_1, PUT_16, PUT_LARGE -> {}
+      case PUT_FIRST_MINUTE, PUT_1, PUT_16, PUT_LARGE -> {}
     }
   }
 
   @Override
   public BenchmarkSample measure(S3BenchmarkCase row) throws IOException, InterruptedException {
     return switch (row) {
+      case PUT_FIRST_MINUTE -> round(Duration.ofMinutes(1), 16, 1, client -> putNew(client, SMALL));
       case PUT_1 -> round(1, 1, client -> putNew(client, SMALL));
       case PUT_16 -> round(16, 1, client -> putNew(client, SMALL));
       case PUT_LARGE -> round(2, LARGE_MIB, client -> putNew(client, LARGE));
@@ -121,11 +122,17 @@ final class S3WorkloadRunner implements ClusterBenchmarkTarget<S3BenchmarkCase> 
   /// @param units the operations, keys or MiB that one request counts for
   private BenchmarkSample round(int clients, double units, Request request)
       throws IOException, InterruptedException {
+    return round(ROUND, clients, units, request);
+  }
+
+  private BenchmarkSample round(Duration duration, int clients, double units, Request request)
+      throws IOException, InterruptedException {
     return BenchmarkSample.of(
         cluster.pids(),
         () -> {
           long began = System.nanoTime();
-          long count = repeat(clients, () -> System.nanoTime() - began < ROUND.toNanos(), request);
+          long count =
+              repeat(clients, () -> System.nanoTime() - began < duration.toNanos(), request);
           return new Work(count * units, (System.nanoTime() - began) / 1e9);
         });
   }
