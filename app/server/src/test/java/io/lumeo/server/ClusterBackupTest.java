@@ -38,13 +38,13 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -170,6 +170,11 @@ class ClusterBackupTest {
       cluster.lumeo("volume create db 1G -O replicas=2");
       cluster.lumeo("volume create single 1G -O replicas=1,prefer-local=datanode-1");
       cluster.write("single", 0, 7);
+      try (var device = cluster.connect("single")) {
+        var noise = new byte[BLOCK]; // fills most of the largest pack
+        new Random(1).nextBytes(noise);
+        device.writeThrough(BLOCK, MemorySegment.ofArray(noise));
+      }
       cluster.write("db", 0, 1);
       cluster.write("db", BLOCK, 1);
       cluster.lumeo("snapshot create db@monday");
@@ -235,7 +240,9 @@ class ClusterBackupTest {
                 .filter(Files::isRegularFile)
                 .max(Comparator.comparingLong(pack -> pack.toFile().length()))
                 .orElseThrow();
-        Files.write(largest, new byte[64], StandardOpenOption.WRITE);
+        var bytes = Files.readAllBytes(largest);
+        bytes[bytes.length / 2]++;
+        Files.write(largest, bytes);
       }
       assertThat(LumeoInProcess.run(drill, directory).exitCode())
           .isEqualTo(ExitCode.DAMAGED.code());

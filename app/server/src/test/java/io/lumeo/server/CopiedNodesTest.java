@@ -17,6 +17,7 @@ import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -64,6 +65,51 @@ class CopiedNodesTest {
       nodes.start("master-1");
       cluster.lumeo("cluster restore");
       assertThat(cluster.read("db", 0)).isEqualTo(7);
+    }
+  }
+
+  @Test
+  void anExportReportsUnconfirmedEntriesAndCanIncludeTheirFiles() throws Exception {
+    try (var cluster = ClusterFixture.start(directory, 1, 1)) {
+      var nodes = cluster.nodes();
+      var master = nodes.layout().node("master-1");
+      var group =
+          master
+              .dataDirectory()
+              .resolve("raft")
+              .resolve(NodeCredentials.load(master.certificates()).clusterUuid());
+      Files.writeString(directory.resolve("notes"), "text");
+      cluster.lumeo("client rule / --replicas 1");
+      cluster.lumeo("client upload DIR/notes early/");
+      nodes.stop("master-1");
+      copy(group, directory.resolve("old"));
+      nodes.start("master-1");
+      cluster.lumeo("client upload DIR/notes late/");
+      nodes.stop("master-1");
+      // After a power failure, only the log has the second file.
+      Files.delete(master.dataDirectory().resolve("raft.seal"));
+      for (var name : List.of("sm", "commit-index")) {
+        BackupWorkDirectories.delete(group.resolve(name));
+        Files.move(directory.resolve("old", name), group.resolve(name));
+      }
+
+      assertThat(LumeoInProcess.run("cluster export-master" + CONFIG, directory).output())
+          .contains("omits", "--include-unconfirmed");
+      assertThat(
+              LumeoInProcess.run("cluster export-master --include-unconfirmed" + CONFIG, directory)
+                  .output())
+          .contains("metadata_backup_")
+          .doesNotContain("omits");
+      BackupWorkDirectories.delete(master.dataDirectory().resolve("raft"));
+      assertThat(LumeoInProcess.run("cluster restore-master" + CONFIG, directory).exitCode())
+          .isZero();
+      nodes.start("master-1");
+      cluster.lumeo("cluster restore");
+
+      for (var name : List.of("early", "late")) {
+        cluster.lumeo("client download %s/notes DIR/%s".formatted(name, name));
+        assertThat(directory.resolve(name)).hasContent("text");
+      }
     }
   }
 

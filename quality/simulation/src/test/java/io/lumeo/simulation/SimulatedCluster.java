@@ -15,6 +15,7 @@ import io.lumeo.cluster.master.server.Master;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.DatanodeMetadata;
 import io.lumeo.cluster.metadata.ExtentMetadata;
+import io.lumeo.cluster.metadata.StateImageReader;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterRequest;
@@ -355,7 +356,9 @@ final class SimulatedCluster {
     newestDecision = 0;
     backup =
         new MasterMetadataBackup(
-            shape.geometry(), () -> new ByteArrayInputStream(image), List.of());
+            StateImageReader.verify(shape.geometry(), new ByteArrayInputStream(image)),
+            () -> new ByteArrayInputStream(image),
+            List.of());
     names(PeerIdentity.Role.MASTER).forEach(this::start);
   }
 

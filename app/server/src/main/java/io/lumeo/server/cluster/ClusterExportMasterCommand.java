@@ -4,6 +4,7 @@ import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ProgressBar;
 import io.lumeo.cluster.backup.ClusterBackupLocation;
+import io.lumeo.cluster.backup.MasterBackupContents;
 import io.lumeo.cluster.node.MasterStateExporter;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.PeerIdentity;
@@ -55,6 +56,11 @@ public final class ClusterExportMasterCommand implements Callable<Integer> {
       description = "Make this master the cluster's only master after the restore.")
   private boolean singleMaster;
 
+  @Option(
+      names = "--include-unconfirmed",
+      description = "Include log entries that this master did not know to be committed.")
+  private boolean includeUnconfirmed;
+
   public ClusterExportMasterCommand(ProcessEnvironment environment, CliConsole console) {
     this.environment = environment;
     this.console = console;
@@ -62,15 +68,26 @@ public final class ClusterExportMasterCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    var saved =
-        MasterStateExporter.read(
-            NodeConfiguration.read(file, PeerIdentity.Role.MASTER), singleMaster);
+    MasterStateExporter.export(
+        NodeConfiguration.read(file, PeerIdentity.Role.MASTER),
+        singleMaster,
+        includeUnconfirmed,
+        this::write);
+    return ExitCode.OK.code();
+  }
+
+  private void write(MasterBackupContents saved, long unconfirmedEntries) throws IOException {
     try (var place = ClusterBackupLocation.of(target, environment.environment())) {
       place.reportRetriesTo(new ProgressBar(console.err(), false));
 
       place.prepare(null, console::warn);
       console.print(place.write(saved).path() + "\n");
     }
-    return ExitCode.OK.code();
+    if (unconfirmedEntries > 0 && !includeUnconfirmed) {
+      console.warn(
+          ("the export omits the last %d of the log's entries, which may have been acknowledged but are not known to be committed;"
+                  + " if the other masters did not continue without this one, export again with --include-unconfirmed")
+              .formatted(unconfirmedEntries));
+    }
   }
 }

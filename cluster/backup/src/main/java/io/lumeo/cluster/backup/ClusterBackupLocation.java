@@ -128,7 +128,7 @@ public final class ClusterBackupLocation implements Closeable {
       ClusterBackupKind kind, ClusterAdminClient admin, ProgressMonitor progress)
       throws IOException {
     return switch (kind) {
-      case METADATA -> MasterMetadataArchive.create(admin, repository());
+      case METADATA -> MasterMetadataArchive.create(admin, repository(), progress);
       case DATA -> DataBackupWriter.create(admin, repository(), progress);
     };
   }
@@ -137,7 +137,7 @@ public final class ClusterBackupLocation implements Closeable {
   ///
   /// @throws IOException if the repository cannot be written
   public ClusterBackupSummary write(MasterBackupContents saved) throws IOException {
-    return MasterMetadataArchive.write(saved, repository());
+    return MasterMetadataArchive.write(saved, repository(), ProgressMonitor.none());
   }
 
   /// Deletes the backups of a kind that are dated before `before`, except the latest. Only those
@@ -189,11 +189,11 @@ public final class ClusterBackupLocation implements Closeable {
             .name());
   }
 
-  /// Reads the masters' state from the backup that is named; else from the latest archive; else
-  /// from the latest backup of the data.
+  /// Opens the masters' state in the backup that is named; else in the latest archive; else in the
+  /// latest data backup. It is readable until this location is closed.
   ///
   /// @throws StorageException.NotFound if there is none
-  /// @throws StorageException.Damaged if it fails its checksums
+  /// @throws StorageException.Damaged if its description is damaged
   public MasterBackupContents readMetadata() throws IOException {
     var backup = selected != null ? Optional.of(selected) : latest(ClusterBackupKind.METADATA);
     if (backup.isEmpty()) {
@@ -209,7 +209,7 @@ public final class ClusterBackupLocation implements Closeable {
     return switch (found.kind()) {
       case METADATA ->
           MasterMetadataArchive.unpack(
-              store().readArchive(found.name()), store().locationOf(found.name()));
+              () -> store().openArchive(found.name()), store().locationOf(found.name()));
       case DATA -> new DataBackupReader(store(), found.name()).metadata();
     };
   }

@@ -32,7 +32,7 @@ sealed interface ClusterBackupStore permits LocalBackupStore, RepositoryBackupSt
         names(kind).stream().filter(kind::isName).toList(), _ -> Optional.empty(), kind::timeOf);
   }
 
-  byte[] readArchive(String name) throws IOException;
+  InputStream openArchive(String name) throws IOException;
 
   BackupContents contents(String name) throws IOException;
 }

@@ -8,6 +8,7 @@ import io.lumeo.common.json.JsonRecordMapper;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.util.BitSet;
@@ -68,11 +69,14 @@ public final class DataBackupReader {
     return location;
   }
 
-  /// Reads the masters' state.
+  /// Opens the masters' state.
   ///
-  /// @throws StorageException.Damaged if it is missing or damaged
+  /// @throws StorageException.Damaged if its description is missing or damaged
   public MasterBackupContents metadata() throws IOException {
-    return MasterBackupContents.of(this::bytes, location);
+    return new MasterBackupContents(
+        MasterBackupContents.describe(bytes(MasterBackupContents.DESCRIPTION_PATH), location),
+        () -> open(MasterBackupContents.STATE_PATH),
+        location);
   }
 
   /// Ascending by pid, so a parent comes before its children.
@@ -153,7 +157,7 @@ public final class DataBackupReader {
 
   /// Returns the UUID of the source cluster.
   String cluster() throws IOException {
-    return MasterBackupContents.describe(this::bytes, location).cluster();
+    return metadata().description().cluster();
   }
 
   /// Returns a file's checksum if the file exists and matches it.
@@ -165,8 +169,14 @@ public final class DataBackupReader {
   }
 
   private byte[] bytes(String file) throws IOException {
-    try (var in = contents.open(file)) {
+    try (var in = open(file)) {
       return in.readAllBytes();
+    }
+  }
+
+  private InputStream open(String file) throws IOException {
+    try {
+      return contents.open(file);
     } catch (NoSuchFileException _) {
       throw damaged(file);
     }

@@ -18,10 +18,12 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
+import java.security.DigestOutputStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -70,21 +72,18 @@ final class DataBackupWriter {
       ClusterAdminClient admin, RepositoryBackupStore store, ProgressMonitor progress)
       throws IOException {
     var id = UUID.randomUUID().toString();
-    try (var _ = (Closeable) () -> admin.call(new ClusterAdminRequest.HoldBackup(id, false))) {
-      var saved = MasterBackupContents.fetch(admin, id, true);
-      try (var timer = Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().factory())) {
-        var _ =
-            timer.scheduleWithFixedDelay(
-                () -> renewInBackground(admin, id),
-                0,
-                RENEW_INTERVAL.toSeconds(),
-                TimeUnit.SECONDS);
-        try (var pending = store.begin(progress)) {
-          var writer = new DataBackupWriter(admin, store, pending, id, progress);
-          writer.saveExtents(saved);
-          return writer.finish(saved);
-        }
-      }
+    try (var pending = store.begin(progress);
+        var _ = (Closeable) () -> admin.call(new ClusterAdminRequest.HoldBackup(id, false));
+        var timer = Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().factory())) {
+      long seconds = RENEW_INTERVAL.toSeconds();
+      var _ =
+          timer.scheduleWithFixedDelay(
+              () -> renewInBackground(admin, id), seconds, seconds, TimeUnit.SECONDS);
+      var saved = MasterBackupContents.ofLeader(admin, id, true, progress);
+      var writer = new DataBackupWriter(admin, store, pending, id, progress);
+      writer.saveFile(MasterBackupContents.STATE_PATH, saved::copyTo);
+      writer.saveExtents(saved);
+      return writer.finish(saved);
     }
   }
 
@@ -95,6 +94,13 @@ final class DataBackupWriter {
     } catch (IOException _) {
       // If the hold is lost, the writer's own next renewal fails the backup.
     }
+  }
+
+  private void saveFile(String file, RepositoryBackupStore.ContentWriter content)
+      throws IOException {
+    var digest = Sha256.newDigest();
+    pending.write(file, out -> content.writeTo(new DigestOutputStream(out, digest)));
+    checksums.put(file, HexFormat.of().formatHex(digest.digest()));
   }
 
   private void saveExtents(MasterBackupContents saved) throws IOException {
@@ -222,18 +228,16 @@ final class DataBackupWriter {
   }
 
   private ClusterBackupSummary finish(MasterBackupContents saved) throws IOException {
-    var files = saved.files();
-    files.put(
+    saveFile(MasterBackupContents.DESCRIPTION_PATH, out -> out.write(saved.descriptionJson()));
+    saveFile(
         DataBackupReader.MANIFEST,
-        Json.write(JsonRecordMapper.toTree(List.copyOf(extents.values()))));
-    files.forEach((name, bytes) -> checksums.put(name, Sha256.hex(bytes)));
+        out -> out.write(Json.write(JsonRecordMapper.toTree(List.copyOf(extents.values())))));
     var lines = new StringBuilder();
     checksums.forEach(
         (name, checksum) -> lines.append(checksum).append("  ").append(name).append('\n'));
-    files.put(DataBackupReader.CHECKSUM_FILE, lines.toString().getBytes(StandardCharsets.US_ASCII));
-    for (var file : files.entrySet()) {
-      pending.write(file.getKey(), out -> out.write(file.getValue()));
-    }
+    pending.write(
+        DataBackupReader.CHECKSUM_FILE,
+        out -> out.write(lines.toString().getBytes(StandardCharsets.US_ASCII)));
     var takenAt = saved.description().takenAt();
     var name = ClusterBackupKind.DATA.nextName(store, takenAt);
     pending.commit(ClusterBackupKind.DATA, name, takenAt);

@@ -34,8 +34,8 @@ record LocalBackupStore(Path directory) implements ClusterBackupStore {
   }
 
   @Override
-  public byte[] readArchive(String name) throws IOException {
-    return Files.readAllBytes(directory.resolve(name));
+  public InputStream openArchive(String name) throws IOException {
+    return Files.newInputStream(directory.resolve(name));
   }
 
   @Override

@@ -2,31 +2,38 @@ package io.lumeo.cluster.backup;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.metadata.ClusterState;
+import io.lumeo.cluster.metadata.StateImageReader;
 import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.LoopCaller;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.common.DurableFiles;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
+import java.io.Closeable;
 import java.io.IOException;
-import java.lang.foreign.ValueLayout;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
-import java.util.Map;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
-/// A point-in-time image of the masters' state, stored in a backup's `restore` directory.
-/// Immutable.
+/// A point-in-time image of the masters' state, stored in a backup's `restore` directory. The image
+/// is streamed, so its source must stay open. It contains the secrets of access keys. Not
+/// thread-safe.
 public final class MasterBackupContents {
   /// The directory, in a backup and in the `data_dir` of a master.
   public static final String DIRECTORY = "restore";
@@ -37,8 +44,9 @@ public final class MasterBackupContents {
   /// The file in it with the [BackupDescriptor].
   static final String DESCRIPTION = "backup.json";
 
-  /// Long enough for all volumes to be drained.
-  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
+  static final String STATE_PATH = DIRECTORY + "/" + STATE;
+  static final String DESCRIPTION_PATH = DIRECTORY + "/" + DESCRIPTION;
+  static final int BUFFER_BYTES = 64 << 10;
 
   /// Describes a backup. Operators may edit it to restore with different masters.
   ///
@@ -46,66 +54,49 @@ public final class MasterBackupContents {
   public record BackupDescriptor(
       String cluster, Instant takenAt, List<ReplicatedLog.RaftMember> masters) {}
 
-  /// Reads the files of a backup by relative path.
-  interface FileSource {
-    byte[] read(String file) throws IOException;
+  /// Opens the image at its start.
+  interface ImageSource {
+    InputStream open() throws IOException;
   }
 
   private final BackupDescriptor description;
-  private final byte[] image;
-  private final ClusterState state = new ClusterState(ExtentGeometry.STANDARD);
+  private final ImageSource image;
+  private final String location;
+  private @Nullable ClusterState verified;
 
-  private MasterBackupContents(BackupDescriptor description, byte[] image, Object source)
-      throws IOException {
+  MasterBackupContents(BackupDescriptor description, ImageSource image, String location) {
     this.description = description;
     this.image = image;
-    try {
-      state.load(new ByteArrayInputStream(image));
-    } catch (ClusterException e) {
-      throw e.code() == ClusterException.Code.DAMAGED
-          ? new StorageException.Damaged("%s is damaged; use another backup".formatted(source), e)
-          : new StorageException.Unsupported("%s: %s".formatted(source, e.getMessage()));
-    }
+    this.location = location;
   }
 
-  /// Reads and verifies the [#DIRECTORY] of a backup.
+  /// Opens the [#DIRECTORY] of a backup.
   ///
   /// @param stateName the current name of its [#STATE] file
-  /// @throws StorageException.Damaged if the state fails its checksums
+  /// @throws IOException if the description is unreadable
   public static MasterBackupContents read(Path directory, String stateName) throws IOException {
     var file = directory.resolve(stateName);
     var description = directory.resolve(DESCRIPTION);
     return new MasterBackupContents(
         describe(Files.readAllBytes(description), description.toString()),
-        Files.readAllBytes(file),
-        file);
+        () -> Files.newInputStream(file),
+        file.toString());
   }
 
-  /// Saves a state that was read without a leader.
-  ///
-  /// @throws IOException if the state cannot be serialized
-  public static MasterBackupContents ofState(BackupDescriptor description, ClusterState state)
-      throws IOException {
-    var image = new ByteArrayOutputStream();
-    state.save(image);
-    return new MasterBackupContents(description, image.toByteArray(), STATE);
-  }
-
-  static MasterBackupContents of(FileSource backup, String location) throws IOException {
+  /// Wraps a state that was read without a leader, and no longer changes.
+  public static MasterBackupContents ofState(BackupDescriptor description, ClusterState state) {
     return new MasterBackupContents(
-        describe(backup, location), backup.read(DIRECTORY + "/" + STATE), location);
+        description, () -> state.export(LoopCaller.DIRECT), "the exported state");
   }
 
-  static BackupDescriptor describe(FileSource backup, String location) throws IOException {
-    return describe(backup.read(DIRECTORY + "/" + DESCRIPTION), location);
-  }
-
-  private static BackupDescriptor describe(byte[] json, String location) throws IOException {
+  static BackupDescriptor describe(byte[] json, String location) throws IOException {
     return JsonRecordMapper.fromTree(Json.read(location, json), BackupDescriptor.class);
   }
 
-  /// Fetches the state from the leader; see [ClusterAdminRequest.Backup].
-  static MasterBackupContents fetch(ClusterAdminClient admin, String id, boolean freeze)
+  /// The leader takes the image when it is read, which is possible once; see
+  /// [ClusterAdminRequest.Backup].
+  static MasterBackupContents ofLeader(
+      ClusterAdminClient admin, String id, boolean freeze, ProgressMonitor progress)
       throws IOException {
     var status = admin.call(new ClusterAdminRequest.GetStatus(false));
     var description =
@@ -113,49 +104,96 @@ public final class MasterBackupContents {
             status.uuid(),
             Instant.now().truncatedTo(ChronoUnit.SECONDS),
             status.masters().members());
-    var image = new ByteArrayOutputStream();
-    ClusterAdminRequest.BackupPart part;
-    do {
-      var request = new ClusterAdminRequest.Backup(id, freeze, image.size());
-      part = admin.call(request, REQUEST_TIMEOUT, REQUEST_TIMEOUT.multipliedBy(2));
-      image.writeBytes(part.bytes().toArray(ValueLayout.JAVA_BYTE));
-    } while (image.size() < part.totalBytes());
     return new MasterBackupContents(
-        description, image.toByteArray(), "the state received from the leader");
+        description,
+        () -> new LeaderImageInputStream(admin, id, freeze, progress),
+        "the state received from the leader");
   }
 
   public BackupDescriptor description() {
     return description;
   }
 
-  /// As [ClusterState#save] wrote it.
-  public byte[] image() {
-    return image.clone();
-  }
-
-  /// For queries only, by one thread at a time.
-  public ClusterState state() {
-    return state;
-  }
-
-  /// Writes the [#DIRECTORY] into `parent`, durably and with owner-only access.
+  /// Returns the state without its file namespace, for queries only. Verifies the whole image,
+  /// unless it has been copied already.
   ///
-  /// @throws IOException if a file cannot be written
-  public void writeInto(Path parent) throws IOException {
+  /// @throws StorageException.Damaged if it fails its checksums
+  public ClusterState state() throws IOException {
+    if (verified == null) {
+      copyTo(OutputStream.nullOutputStream());
+    }
+    return Objects.requireNonNull(verified);
+  }
+
+  /// Writes the [#DIRECTORY] into `parent`, durably and with owner-only access. The [#STATE] file
+  /// appears last, and only if it is intact.
+  ///
+  /// @return the size of the image in bytes
+  /// @throws StorageException.Damaged if it fails its checksums
+  public long writeInto(Path parent) throws IOException {
     BackupWorkDirectories.createPrivate(parent.resolve(DIRECTORY));
-    for (var file : files().entrySet()) {
-      DurableFiles.write(parent.resolve(file.getKey()), file.getValue());
+    DurableFiles.syncParentDirectory(parent.resolve(DIRECTORY));
+    var partial = parent.resolve(STATE_PATH + ".partial");
+    Files.deleteIfExists(partial);
+    try (var _ = (Closeable) () -> Files.deleteIfExists(partial);
+        var file =
+            FileChannel.open(
+                partial,
+                Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+                PosixFilePermissions.asFileAttribute(
+                    PosixFilePermissions.fromString("rw-------")))) {
+      long sizeBytes = copyTo(Channels.newOutputStream(file));
+      file.force(true);
+      // An earlier state must not be left with this description.
+      Files.deleteIfExists(parent.resolve(STATE_PATH));
+      DurableFiles.write(parent.resolve(DESCRIPTION_PATH), descriptionJson());
+      DurableFiles.rename(partial, parent.resolve(STATE_PATH));
+      return sizeBytes;
     }
   }
 
-  /// By their paths in a backup.
-  SortedMap<String, byte[]> files() {
-    var json = Json.writePretty(JsonRecordMapper.toTree(description)) + "\n";
-    return new TreeMap<>(
-        Map.of(
-            DIRECTORY + "/" + DESCRIPTION,
-            json.getBytes(StandardCharsets.UTF_8),
-            DIRECTORY + "/" + STATE,
-            image));
+  /// Copies and verifies the image in one pass, and returns its size in bytes.
+  long copyTo(OutputStream out) throws IOException {
+    try (var in = image.open()) {
+      var copying = new CopyingInputStream(in, out);
+      var state = StateImageReader.verify(ExtentGeometry.STANDARD, copying);
+      copying.transferTo(OutputStream.nullOutputStream()); // an archive is verified at its end
+      verified = state;
+      return copying.sizeBytes;
+    } catch (ClusterException e) {
+      throw switch (e.code()) {
+        case DAMAGED ->
+            new StorageException.Damaged(
+                "%s is damaged; use another backup".formatted(location), e);
+        case INVALID ->
+            new StorageException.Unsupported("%s: %s".formatted(location, e.getMessage()));
+        default -> e;
+      };
+    }
+  }
+
+  byte[] descriptionJson() {
+    return (Json.writePretty(JsonRecordMapper.toTree(description)) + "\n")
+        .getBytes(StandardCharsets.UTF_8);
+  }
+
+  /// Writes everything that it reads. Closes neither stream.
+  private static final class CopyingInputStream extends ChunkSequenceInputStream {
+    private final InputStream in;
+    private final OutputStream out;
+    private long sizeBytes;
+
+    CopyingInputStream(InputStream in, OutputStream out) {
+      this.in = in;
+      this.out = out;
+    }
+
+    @Override
+    byte[] nextChunk() throws IOException {
+      var chunk = in.readNBytes(BUFFER_BYTES);
+      out.write(chunk);
+      sizeBytes += chunk.length;
+      return chunk;
+    }
   }
 }

@@ -14,7 +14,6 @@ import io.lumeo.copies.restic.SnapshotWriter;
 import io.lumeo.copies.restic.TreeNode;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.Timeline;
-import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
 import java.io.IOException;
@@ -50,6 +49,11 @@ final class RepositoryBackupStore implements ClusterBackupStore {
   /// Writes a file.
   interface ContentWriter {
     void writeTo(OutputStream out) throws IOException;
+  }
+
+  /// Writes the body of a file, and returns the header that precedes it.
+  interface BodyWriter {
+    byte[] writeTo(OutputStream out) throws IOException;
   }
 
   interface RepositoryCall<T> {
@@ -88,10 +92,8 @@ final class RepositoryBackupStore implements ClusterBackupStore {
   }
 
   @Override
-  public byte[] readArchive(String name) throws IOException {
-    try (var in = contents(name).open(name)) {
-      return in.readAllBytes();
-    }
+  public InputStream openArchive(String name) throws IOException {
+    return contents(name).open(name);
   }
 
   @Override
@@ -108,13 +110,6 @@ final class RepositoryBackupStore implements ClusterBackupStore {
     }
     opened.put(name, files);
     return new RepositoryContents(locationOf(name), blobs, files);
-  }
-
-  void putArchive(String name, byte[] content, Instant takenAt) throws IOException {
-    try (var pending = begin(ProgressMonitor.none())) {
-      pending.write(name, out -> out.write(content));
-      pending.commit(ClusterBackupKind.METADATA, name, takenAt);
-    }
   }
 
   PendingBackup begin(ProgressMonitor progress) throws IOException {
@@ -205,24 +200,10 @@ final class RepositoryBackupStore implements ClusterBackupStore {
     @Override
     public InputStream open(String file) throws IOException {
       var rest = node(file).content().iterator();
-      return new InputStream() {
-        private InputStream blob = new ByteArrayInputStream(new byte[0]);
-
+      return new ChunkSequenceInputStream() {
         @Override
-        public int read() throws IOException {
-          return current().read();
-        }
-
-        @Override
-        public int read(byte[] target, int offset, int length) throws IOException {
-          return length == 0 ? 0 : current().read(target, offset, length);
-        }
-
-        private InputStream current() throws IOException {
-          if (blob.available() == 0 && rest.hasNext()) {
-            blob = new ByteArrayInputStream(call(() -> blobs.readData(rest.next())));
-          }
-          return blob;
+        byte[] nextChunk() throws IOException {
+          return rest.hasNext() ? call(() -> blobs.readData(rest.next())) : new byte[0];
         }
       };
     }
@@ -265,6 +246,21 @@ final class RepositoryBackupStore implements ClusterBackupStore {
       content.writeTo(out);
       out.saveBlob();
       add(file, out.sizeBytes, out.ids);
+    }
+
+    /// Adds a file whose header depends on its body.
+    void writeWithHeader(String file, BodyWriter content) throws IOException {
+      var body = new BlobOutputStream(writer);
+      var header = new BlobOutputStream(writer);
+      header.write(content.writeTo(body));
+      body.saveBlob();
+      header.saveBlob();
+      call(() -> {
+        writer.awaitIds();
+        return writer;
+      });
+      header.ids.addAll(body.ids);
+      add(file, header.sizeBytes + body.sizeBytes, header.ids);
     }
 
     /// Reuses a file of a backup that was opened; returns false if its data is lost.

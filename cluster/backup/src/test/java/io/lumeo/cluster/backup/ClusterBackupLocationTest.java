@@ -8,6 +8,7 @@ import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.backup.BackupCatalog;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -93,13 +94,15 @@ class ClusterBackupLocationTest {
     var archive = archive();
     for (int length = 0; length < archive.length; length++) {
       var truncated = Arrays.copyOf(archive, length);
-      assertThatThrownBy(() -> MasterMetadataArchive.unpack(truncated, "archive"))
+      assertThatThrownBy(() ->
+              MasterMetadataArchive.unpack(() -> new ByteArrayInputStream(truncated), "archive")
+                  .state())
           .isInstanceOf(StorageException.Damaged.class);
     }
   }
 
   private byte[] archive() throws IOException {
-    return MasterMetadataArchive.pack(state(NOW));
+    return MasterMetadataArchiveTest.pack(state(NOW));
   }
 
   private Path write(Instant at) throws IOException {
@@ -107,7 +110,7 @@ class ClusterBackupLocationTest {
     return Path.of(place.write(state(at)).path());
   }
 
-  private static MasterBackupContents state(Instant at) throws IOException {
+  private static MasterBackupContents state(Instant at) {
     return MasterBackupContents.ofState(
         new MasterBackupContents.BackupDescriptor("cluster", at, List.of()),
         new ClusterState(ExtentGeometry.STANDARD));

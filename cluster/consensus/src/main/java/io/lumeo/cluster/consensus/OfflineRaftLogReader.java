@@ -15,6 +15,7 @@ import java.util.Objects;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.exceptions.ChecksumException;
 import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.segmented.LogSegment;
 import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
 import org.apache.ratis.statemachine.impl.SimpleStateMachineStorage;
@@ -22,8 +23,9 @@ import org.apache.ratis.util.SizeInBytes;
 
 /// Rebuilds the state of a stopped master from its latest snapshot and its log, without a server.
 ///
-/// Entries after the last recorded commit index are left out: another leader may have replaced
-/// them, and given the same extent ids to other volumes.
+/// The commit index comes from the [CommitIndexFile], and from the entries in which a leader of
+/// 0.1.0 recorded it. Later entries are unconfirmed: another leader may have replaced them, and
+/// given the same extent ids to other volumes.
 final class OfflineRaftLogReader {
   private static final SizeInBytes MAX_ENTRY =
       SizeInBytes.valueOf(4L * ReplicatedLog.MAX_COMMAND_BYTES);
@@ -41,7 +43,9 @@ final class OfflineRaftLogReader {
   }
 
   /// See [io.lumeo.cluster.network.ConsensusProvider#readOffline].
-  void read() throws IOException {
+  ///
+  /// @return the number of unconfirmed commands
+  long read(boolean includeUnconfirmed) throws IOException {
     var configuration = group.resolve("current/raft-meta.conf");
     if (Files.notExists(configuration)) {
       throw new StorageException.NotFound(
@@ -50,6 +54,7 @@ final class OfflineRaftLogReader {
     }
     new RaftDirectoryManifest(directory).verify();
     loadSnapshot();
+    long commitIndex = CommitIndexFile.read(group).map(TermIndex::getIndex).orElse(-1L);
     var segments =
         list("current").stream()
             .map(LogSegmentPath::matchLogSegment)
@@ -62,10 +67,20 @@ final class OfflineRaftLogReader {
           uncommitted.add(entry);
         }
         if (entry.hasMetadataEntry()) {
-          applyUpTo(entry.getMetadataEntry().getCommitIndex());
+          commitIndex = Math.max(commitIndex, entry.getMetadataEntry().getCommitIndex());
         }
+        applyUpTo(Math.min(commitIndex, entry.getIndex()));
       }
     }
+    applyUpTo(commitIndex); // fails if the end of the log is lost
+    long unconfirmed =
+        uncommitted.stream()
+            .filter(entry -> !entry.getStateMachineLogEntry().getLogData().isEmpty())
+            .count();
+    if (includeUnconfirmed) {
+      applyUpTo(appliedIndex + uncommitted.size());
+    }
+    return unconfirmed;
   }
 
   private void loadSnapshot() throws IOException {

@@ -16,7 +16,7 @@ import org.apache.ratis.server.RaftServer;
 /// frees a segment. Otherwise they are admitted, because they may be needed to commit earlier
 /// entries. This prevents deadlock.
 final class RaftLogSizeLimiter {
-  /// An upper bound on Ratis's overhead per command, including its commit record.
+  /// An upper bound on Ratis's overhead per command.
   private static final int OVERHEAD_BYTES = 160;
 
   /// The open segment has no last index.

@@ -24,10 +24,11 @@ public final class RatisConsensus implements ConsensusProvider {
   }
 
   @Override
-  public List<ReplicatedLog.RaftMember> readOffline(
-      Path directory, String cluster, ReplicatedLog.StateMachine state) throws IOException {
-    new OfflineRaftLogReader(directory, cluster, state).read();
-    return readMembers(directory, cluster);
+  public OfflineLog readOffline(
+      Path directory, String cluster, ReplicatedLog.StateMachine state, boolean includeUnconfirmed)
+      throws IOException {
+    long unconfirmed = new OfflineRaftLogReader(directory, cluster, state).read(includeUnconfirmed);
+    return new OfflineLog(readMembers(directory, cluster), unconfirmed);
   }
 
   @Override

@@ -42,6 +42,7 @@ import org.apache.ratis.protocol.exceptions.ChecksumException;
 import org.apache.ratis.protocol.exceptions.ReconfigurationInProgressException;
 import org.apache.ratis.protocol.exceptions.ReconfigurationTimeoutException;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.apache.ratis.util.ExitUtils;
@@ -60,6 +61,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
   /// The retry interval for proposals that the [RaftLogSizeLimiter] defers.
   private static final Duration RETRY_DELAY = Duration.ofMillis(10);
 
+  private static final Duration COMMIT_INDEX_FLUSH_INTERVAL = Duration.ofSeconds(1);
   private static final Duration ADDRESS_REFRESH_INTERVAL = Duration.ofMillis(500);
 
   private static final Duration FOLLOWER_CHECK_INTERVAL = Duration.ofMillis(200);
@@ -85,6 +87,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
   private final RaftServer server;
   private final RaftServer.Division division;
   private final RaftPeerRouter router;
+  private final CommitIndexFile commitIndex;
   private volatile boolean running;
 
   private final Map<Long, CompletableFuture<Object>> proposals = new HashMap<>();
@@ -108,6 +111,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
     this.settings = settings;
     self = RaftPeerId.valueOf(credentials.peer().id());
     group = RaftGroupId.valueOf(UUID.fromString(credentials.clusterUuid()));
+    commitIndex = new CommitIndexFile(settings.directory().resolve(credentials.clusterUuid()));
     handoffExecutor =
         new ThreadPoolExecutor(
             1,
@@ -153,6 +157,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
     var log = new RatisReplicatedLog(loop, credentials, settings, state);
     try {
       log.server.start();
+      log.restoreCommitIndex();
       manifest.recordRunning(
           credentials.clusterUuid()); // on the first start, the files exist only now
     } catch (IOException | RuntimeException e) {
@@ -160,6 +165,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
       throw startupError(settings, e);
     }
     log.running = true;
+    log.runOnLoop(log::flushCommitIndex);
     log.runOnLoop(log::refreshAddresses);
     log.runOnLoop(log::watchFollowers);
     log.runOnLoop(log::scheduleVerification);
@@ -270,7 +276,8 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
   public void close() throws IOException {
     boolean wasRunning = running;
     running = false;
-    try (server) {
+    try (commitIndex;
+        server) {
       transferLeadership();
     } finally {
       handoffExecutor.shutdown();
@@ -285,6 +292,30 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
   /// interrupted. They therefore submit through a dedicated thread, which preserves the order.
   private void runOnLoop(Runnable task) {
     handoffExecutor.execute(() -> loop.execute(task));
+  }
+
+  /// Lets the replay begin without a leader.
+  private void restoreCommitIndex() {
+    var log = division.getRaftLog();
+    commitIndex
+        .last()
+        .filter(log::contains)
+        .ifPresent(last -> log.updateCommitIndex(last.getIndex(), last.getTerm(), false));
+  }
+
+  private void flushCommitIndex() {
+    if (running) {
+      loop.onComplete(
+          loop.runBlocking(() -> {
+            commitIndex.flush();
+            return Ack.OK;
+          }),
+          _ -> loop.schedule(COMMIT_INDEX_FLUSH_INTERVAL, this::flushCommitIndex),
+          failure -> {
+            LOG.log(Level.WARNING, "cannot flush the commit index: {0}", failure.getMessage());
+            loop.schedule(COMMIT_INDEX_FLUSH_INTERVAL, this::flushCommitIndex);
+          });
+    }
   }
 
   private void refreshAddresses() {
@@ -587,6 +618,11 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
   }
 
   private final class RaftEventHandler implements RatisStateMachineAdapter.RaftEventListener {
+    @Override
+    public void onCommitted(TermIndex entry) throws IOException {
+      commitIndex.advance(entry);
+    }
+
     @Override
     public void onApplied(ClientId proposer, long callId, Object result, int sizeBytes) {
       var proposal = proposer.equals(client) ? proposals.remove(callId) : null;

@@ -127,6 +127,7 @@ final class RatisSettings {
     long segmentBytes = Math.max(maxBytes / 8, BATCH_BYTES);
     Log.setSegmentSizeMax(properties, SizeInBytes.valueOf(segmentBytes));
     Log.setPreallocatedSize(properties, SizeInBytes.valueOf(BATCH_BYTES));
+    Log.setLogMetadataEnabled(properties, false); // see CommitIndexFile
     Log.setSegmentCacheNumMax(properties, 2);
     Log.setSegmentCacheSizeMax(properties, SizeInBytes.valueOf(2 * segmentBytes));
     Log.setWriteBufferSize(properties, SizeInBytes.valueOf(2L * BATCH_BYTES));

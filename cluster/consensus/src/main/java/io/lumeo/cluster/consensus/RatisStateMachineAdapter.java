@@ -36,6 +36,9 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
     /// [Ack].
     void onApplied(ClientId client, long callId, Object result, int sizeBytes);
 
+    /// Called on the apply thread before an entry is applied.
+    void onCommitted(TermIndex entry) throws IOException;
+
     void onLeaderChanged(String leader);
 
     /// Whether a follower needs the latest snapshot and the entries after it.
@@ -80,6 +83,7 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
     var entry = transaction.getLogEntry();
     var data = entry.getStateMachineLogEntry();
     return applier.submit(loop -> {
+      listener.onCommitted(TermIndex.valueOf(entry));
       var command = data.getLogData();
       Supplier<Object> rest =
           command.isEmpty() ? () -> Ack.OK : state.prepare(command.toByteArray(), loop);

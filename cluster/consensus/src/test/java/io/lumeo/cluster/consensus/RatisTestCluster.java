@@ -91,6 +91,10 @@ final class RatisTestCluster implements AutoCloseable {
     }
   }
 
+  String uuid() throws IOException {
+    return credentials(new PeerIdentity(PeerIdentity.Role.ADMIN, "admin")).clusterUuid();
+  }
+
   Path directory(String name) {
     return directory.resolve(name);
   }

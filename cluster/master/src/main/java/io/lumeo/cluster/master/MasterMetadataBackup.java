@@ -1,5 +1,6 @@
 package io.lumeo.cluster.master;
 
+import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.FileNamespace;
 import io.lumeo.cluster.metadata.MasterRestoreReconciler;
 import io.lumeo.cluster.metadata.ReplicaReportSet;
@@ -34,19 +35,17 @@ public final class MasterMetadataBackup {
   /// The working disks of each datanode at the time of the backup.
   private final Map<String, List<String>> disks = new TreeMap<>();
 
-  /// Verifies and wraps a snapshot.
+  /// Wraps a snapshot.
   ///
+  /// @param state the result of [StateImageReader#verify] for the image
   /// @param revoked the revocations known to this master, which may be newer than the backup; null
   ///   if the cluster has a new CA, to which old revocations do not apply
-  /// @throws io.lumeo.cluster.protocol.ClusterException `DAMAGED` if the snapshot is corrupt,
-  ///   `INVALID` if it has a different format or geometry
   public MasterMetadataBackup(
-      ExtentGeometry geometry, Image image, @Nullable List<EnrolledPeer> revoked)
-      throws IOException {
+      ClusterState state, Image image, @Nullable List<EnrolledPeer> revoked) {
     this.revoked = revoked;
-    this.geometry = geometry;
+    this.geometry = state.geometry();
     this.image = image;
-    var state = StateImageReader.verify(geometry, image.open());
+
     state.nodes().forEach(node -> disks.put(node.id(), workingDisks(node.status())));
   }
 

@@ -39,11 +39,13 @@ public interface ConsensusProvider {
   /// master, and changes no file.
   ///
   /// @param cluster the uuid
-  /// @return the members that the master last knew
+  /// @param includeUnconfirmed whether to apply the rest of its log too, which is safe unless
+  ///   another leader has replaced those entries
   /// @throws io.lumeo.block.StorageException.NotFound if the directory has no log
   /// @throws io.lumeo.block.StorageException.Damaged if a file is damaged or missing
-  List<ReplicatedLog.RaftMember> readOffline(
-      Path directory, String cluster, ReplicatedLog.StateMachine state) throws IOException;
+  OfflineLog readOffline(
+      Path directory, String cluster, ReplicatedLog.StateMachine state, boolean includeUnconfirmed)
+      throws IOException;
 
   /// Returns the members that a master last knew, at their latest addresses. The master may be
   /// running.
@@ -64,6 +66,13 @@ public interface ConsensusProvider {
   /// @return where the files are now
   /// @throws IOException if the directory cannot be moved
   Path quarantine(Path directory) throws IOException;
+
+  /// The result of [#readOffline].
+  ///
+  /// @param members those that the master last knew
+  /// @param unconfirmedEntries the number of commands at the end of the log that may or may not
+  ///   have been committed
+  record OfflineLog(List<ReplicatedLog.RaftMember> members, long unconfirmedEntries) {}
 
   /// The consensus settings of one master.
   ///

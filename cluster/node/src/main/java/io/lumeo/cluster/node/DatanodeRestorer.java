@@ -50,11 +50,12 @@ public final class DatanodeRestorer {
     for (var disk : ((NodeConfiguration.DatanodeConfig) node.role()).disks()) {
       DiskDirectoryOpener.checkOwnership(node, saved.description().cluster(), disk);
     }
+    var state = saved.state();
     var wanted =
         backup.extents().stream()
-            .filter(it -> all || saved.state().shouldKeepReplica(it.pid(), node.id()))
+            .filter(it -> all || state.shouldKeepReplica(it.pid(), node.id()))
             .toList();
-    if (!all && saved.state().node(node.id()).isEmpty()) {
+    if (!all && state.node(node.id()).isEmpty()) {
       throw new StorageException.NotFound(
           "datanode %s is not in the backup; use --all to restore every extent to it"
               .formatted(node.id()));

@@ -7,7 +7,6 @@ import io.lumeo.cluster.master.MasterStateMachine;
 import io.lumeo.cluster.network.ConsensusProvider;
 import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.protocol.EventLoop;
-import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.common.DurableFiles;
 import java.io.BufferedInputStream;
 import java.io.IOException;
@@ -57,6 +56,7 @@ public record MasterRestorer(NodeConfiguration configuration, NodeCredentials cr
     var saved =
         MasterBackupContents.read(
             directory(), isNew ? MasterBackupContents.STATE : IN_PROGRESS_FILE);
+    var verified = saved.state();
     if (isNew) {
       bootstrapLog(consensus, saved.description());
       DurableFiles.rename(unpacked, directory().resolve(IN_PROGRESS_FILE));
@@ -65,7 +65,7 @@ public record MasterRestorer(NodeConfiguration configuration, NodeCredentials cr
     var revoked = isOfThisCluster(saved.description()) ? credentials.revocations() : null;
     MasterMetadataBackup.Image image =
         () -> new BufferedInputStream(Files.newInputStream(directory().resolve(IN_PROGRESS_FILE)));
-    return Optional.of(new MasterMetadataBackup(ExtentGeometry.STANDARD, image, revoked));
+    return Optional.of(new MasterMetadataBackup(verified, image, revoked));
   }
 
   /// Deletes the backup once the state has been restored from it. Must run on the event loop.

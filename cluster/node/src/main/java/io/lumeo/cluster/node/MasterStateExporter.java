@@ -2,31 +2,48 @@ package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.backup.MasterBackupContents;
+import io.lumeo.cluster.network.ConsensusProvider;
 import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.node.rocksdb.RocksDbStateMachine;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 
 /// Reads the state of one stopped master as a backup, for a cluster that has no usable leader.
 public final class MasterStateExporter {
+  /// Receives the state, which is readable only during the call.
+  public interface Destination {
+    /// Stores the state.
+    ///
+    /// @param unconfirmedEntries see [ConsensusProvider.OfflineLog]
+    /// @throws IOException if it cannot be stored
+    void write(MasterBackupContents state, long unconfirmedEntries) throws IOException;
+  }
+
   private MasterStateExporter() {}
 
   /// Leaves the master's state unchanged.
   ///
   /// @param singleMaster whether a restore begins with this master as the only member
+  /// @param includeUnconfirmed see [ConsensusProvider#readOffline]
   /// @throws StorageException.Busy if the master runs
   /// @throws StorageException.NotFound if it has no state
   /// @throws StorageException.Damaged if its log or snapshot is damaged
-  public static MasterBackupContents read(NodeConfiguration master, boolean singleMaster)
+  public static void export(
+      NodeConfiguration master,
+      boolean singleMaster,
+      boolean includeUnconfirmed,
+      Destination destination)
       throws IOException {
     var cluster = NodeCredentials.load(master.certificates()).clusterUuid();
     try (var _ = DirectoryLock.acquire(master.dataDirectory());
         var stored = RocksDbStateMachine.create(master.raftDirectory(), cluster, _ -> {})) {
       var machine = stored.machine();
-      var members =
-          MasterBootstrap.consensus().readOffline(master.raftDirectory(), cluster, stored);
+      var log =
+          MasterBootstrap.consensus()
+              .readOffline(master.raftDirectory(), cluster, stored, includeUnconfirmed);
       if (machine.state().isEmpty()) {
         throw new StorageException.NotFound(
             "%s has not received the cluster's state; use another master, or a backup"
@@ -34,10 +51,14 @@ public final class MasterStateExporter {
       }
       var self = master.member((NodeConfiguration.MasterConfig) master.role());
       var now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
-      return MasterBackupContents.ofState(
-          new MasterBackupContents.BackupDescriptor(
-              cluster, now, singleMaster ? List.of(self) : members),
-          machine.state());
+      destination.write(
+          MasterBackupContents.ofState(
+              new MasterBackupContents.BackupDescriptor(
+                  cluster, now, singleMaster ? List.of(self) : log.members()),
+              machine.state()),
+          log.unconfirmedEntries());
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
     }
   }
 }

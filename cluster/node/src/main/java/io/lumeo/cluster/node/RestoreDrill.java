@@ -33,6 +33,7 @@ public final class RestoreDrill {
   /// Only a hang exceeds it.
   private static final Duration TIMEOUT = Duration.ofMinutes(30);
 
+  private static final long MIN_RESTORE_BYTES_PER_SECOND = 256 << 10;
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
   private static final String DATANODE = "datanode-1";
 
@@ -62,7 +63,8 @@ public final class RestoreDrill {
 
   /// Runs a drill and cleans up afterwards, unless the process is killed.
   ///
-  /// @param scratch a directory with enough free space for one replica of all data
+  /// @param scratch a directory with enough free space for one replica of all data, and three times
+  ///   the metadata
   /// @param steps receives each completed step
   /// @throws StorageException.Damaged if the backup is damaged or the restored cluster differs from
   ///   it
@@ -77,6 +79,7 @@ public final class RestoreDrill {
 
   /// Compares the replicas before the master starts and resumes expiry and garbage collection.
   private void run() throws IOException {
+    long imageBytes = saved.writeInto(layout.node("master-1").dataDirectory());
     var datanode = enlargedDatanode();
     var restored = DatanodeRestorer.restore(backup, datanode, backup.extents(), false, progress);
     // Otherwise the datanode would wait for a master to confirm its disk.
@@ -92,9 +95,9 @@ public final class RestoreDrill {
       var checks = new RestoreDrillVerifier(backup, saved.state(), admin, progress);
       checks.compareReplicas(layout.node(DATANODE).endpoint());
       completeStep("compared every block on the datanode with the backup");
-      saved.writeInto(layout.node("master-1").dataDirectory());
+
       try (var _ = start("master-1")) {
-        checks.checkRestoreReport(restoreMaster(admin));
+        checks.checkRestoreReport(restoreMaster(admin, imageBytes));
         completeStep(
             "restored the master from the state of the cluster at "
                 + saved.description().takenAt());
@@ -124,14 +127,16 @@ public final class RestoreDrill {
         node, "role", JsonRecordMapper.with(role, "disks", List.of(enlarged)));
   }
 
-  private MasterRestoreReport restoreMaster(ClusterAdminClient admin) throws IOException {
+  private MasterRestoreReport restoreMaster(ClusterAdminClient admin, long imageBytes)
+      throws IOException {
+    var timeout = TIMEOUT.plusSeconds(imageBytes / MIN_RESTORE_BYTES_PER_SECOND);
     var others = saved.state().nodes().stream().map(node -> node.id()).toList();
-    var retries = new RetryWindow(TIMEOUT, POLL_INTERVAL);
+    var retries = new RetryWindow(timeout, POLL_INTERVAL);
     var without = List.<String>of();
     do {
       requireNoFatalFailure();
       var report =
-          admin.call(new ClusterAdminRequest.Restore(without), Duration.ofSeconds(15), TIMEOUT);
+          admin.call(new ClusterAdminRequest.Restore(without), Duration.ofSeconds(15), timeout);
       if (report.finishedAt() != null) {
         return report;
       }
@@ -139,7 +144,7 @@ public final class RestoreDrill {
     } while (retries.awaitNextAttempt());
     throw new StorageException.Failed(
         "restoring the master of the temporary test cluster timed out after "
-            + UnitFormat.format(TIMEOUT));
+            + UnitFormat.format(timeout));
   }
 
   private ClusterNode start(String name) throws IOException {

@@ -18,6 +18,9 @@ import java.util.zip.CRC32C;
 public final class RaftSnapshotFrameCodec {
   private static final int FRAME_BYTES = 64 << 10;
 
+  /// Far above the largest row. A corrupt length in a large image must not exhaust the heap.
+  private static final int MAX_FRAME_BYTES = 512 << 20;
+
   private final CRC32C crc = new CRC32C();
 
   /// Starts a sequence of frames.
@@ -73,6 +76,9 @@ public final class RaftSnapshotFrameCodec {
 
   /// Allocates no more than the stream contains, even if the length is corrupt.
   private static byte[] readFully(InputStream in, int length) throws IOException {
+    if (length > MAX_FRAME_BYTES) {
+      throw damaged("invalid frame length");
+    }
     var bytes = in.readNBytes(Math.max(length, 0));
     if (bytes.length != length) {
       throw damaged("unexpected end of input");
