@@ -39,7 +39,7 @@ class S3UploadCostIT {
       var key =
           S3Cluster.Key.of(
               InProcessCli.run(
-                  "access-key", "create", "test", "--role", "admin", "--dir", own.path()));
+                  "access-key", "create", "test", "--role", "administrator", "--dir", own.path()));
       var bucket = nodes.layout().s3Urls().getFirst() + "/bucket";
       put(key, bucket, "");
       assertThat(uploadCheaply(key, bucket + "/object"))
