@@ -5,6 +5,7 @@ import io.lumeo.cluster.protocol.ReplicatedLog;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -27,6 +28,7 @@ final class ApplyThread implements LoopCaller, AutoCloseable {
   private final Consumer<Throwable> onFailure;
   private final ExecutorService executor;
   private volatile boolean stopped;
+  private volatile long loopTimeoutNanos = Long.MAX_VALUE;
 
   /// @param onFailure called on an unchecked exception. A command may be half applied, so all later
   ///   tasks fail
@@ -63,6 +65,7 @@ final class ApplyThread implements LoopCaller, AutoCloseable {
   public <T, E extends Exception> T call(Task<T, E> task) throws E {
     var future = new FutureTask<>(task::run);
     loop.execute(future);
+    long startNanos = System.nanoTime();
     while (!stopped) {
       try {
         return future.get(RECHECK_MILLIS, TimeUnit.MILLISECONDS);
@@ -72,10 +75,18 @@ final class ApplyThread implements LoopCaller, AutoCloseable {
         }
         throw (E) e.getCause();
       } catch (TimeoutException | InterruptedException _) {
-        // A loop that has stopped drops its tasks, so only `stopped` ends the wait.
+        if (System.nanoTime() - startNanos > loopTimeoutNanos) {
+          stopped = true;
+        }
       }
     }
     throw new CancellationException();
+  }
+
+  /// Stops if the loop ignores a task for this long. A loop that has failed drops its tasks, and
+  /// Ratis would wait forever for its last snapshot.
+  void limitLoopWait(Duration timeout) {
+    loopTimeoutNanos = timeout.toNanos();
   }
 
   @Override

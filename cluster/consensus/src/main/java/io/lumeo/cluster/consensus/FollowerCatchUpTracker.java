@@ -2,44 +2,56 @@ package io.lumeo.cluster.consensus;
 
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
+import java.util.function.LongSupplier;
 
-/// Finds the followers that receive a checkpoint, or the entries that were committed meanwhile.
+/// Tracks the followers that receive a checkpoint, or the entries that were committed meanwhile.
 ///
 /// The leader takes no snapshot until they have caught up. It would delete the files that are being
 /// sent, and purge the entries that follow them, so that a busy cluster could never add a master.
-/// Thread-safe.
+/// Thread-safe, and never waits for a disk.
 final class FollowerCatchUpTracker {
-  private static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(30);
+  static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(30);
 
   /// Bounds the log if a follower is too slow to ever catch up.
-  private static final Duration CATCH_UP_TIMEOUT = Duration.ofHours(2);
+  static final Duration CATCH_UP_TIMEOUT = Duration.ofHours(2);
 
-  /// A follower as the leader sees it.
-  record Follower(String id, long nextIndex, Duration silence) {}
+  /// A follower as one leader sees it.
+  interface Follower {
+    /// Whether the leader still replicates to it, and it lacks the snapshot or more than this many
+    /// committed entries.
+    boolean isBehind(long entries);
 
-  private final Map<String, Long> behindSinceNanos = new HashMap<>();
+    /// The time since its last response.
+    Duration silence();
+  }
 
-  /// Returns whether any follower is catching up.
-  ///
-  /// @param startIndex the first entry in the leader's log
-  /// @param retainedIndex the first entry that would remain after a snapshot
-  synchronized boolean update(
-      List<Follower> followers, long startIndex, long retainedIndex, long nowNanos) {
-    var behind =
-        followers.stream()
-            .filter(it -> it.silence.compareTo(SILENCE_TIMEOUT) < 0)
-            .filter(it ->
-                it.nextIndex
-                    < (behindSinceNanos.containsKey(it.id)
-                        ? Math.max(startIndex, retainedIndex)
-                        : startIndex))
-            .map(Follower::id)
-            .toList();
-    behindSinceNanos.keySet().retainAll(behind);
-    behind.forEach(id -> behindSinceNanos.putIfAbsent(id, nowNanos));
-    return behindSinceNanos.values().stream()
-        .anyMatch(since -> nowNanos - since < CATCH_UP_TIMEOUT.toNanos());
+  private final long retainedEntries;
+  private final LongSupplier nanoClock;
+  private final Runnable onStarted;
+  private final Map<Follower, Long> startedNanos = new HashMap<>();
+
+  /// @param retainedEntries how many entries remain in the log after a snapshot
+  /// @param onStarted called when a follower starts to catch up; must not block
+  FollowerCatchUpTracker(long retainedEntries, LongSupplier nanoClock, Runnable onStarted) {
+    this.retainedEntries = retainedEntries;
+    this.nanoClock = nanoClock;
+    this.onStarted = onStarted;
+  }
+
+  /// A repeated transfer does not extend the timeout.
+  synchronized void onSendingCheckpoint(Follower follower) {
+    if (startedNanos.putIfAbsent(follower, nanoClock.getAsLong()) == null) {
+      onStarted.run();
+    }
+  }
+
+  synchronized boolean isAnyCatchingUp() {
+    startedNanos
+        .keySet()
+        .removeIf(
+            it -> !it.isBehind(retainedEntries) || it.silence().compareTo(SILENCE_TIMEOUT) >= 0);
+    return startedNanos.values().stream()
+        .anyMatch(since -> nanoClock.getAsLong() - since < CATCH_UP_TIMEOUT.toNanos());
   }
 }

@@ -56,7 +56,9 @@ final class RaftDirectoryManifest {
     }
     var files = files();
     for (var each : files) {
+      // Ratis stores the leader's configuration with the first chunk of a snapshot.
       if (each.endsWith(MEMBERS)
+          && !new SnapshotStagingDirectory(each.resolveSibling("..")).exists()
           && files.stream().noneMatch(coversIndex(lastConfigurationIndex(each)))) {
         throw new StorageException.Damaged(
             "the end of the log in %s is missing".formatted(directory));
@@ -157,6 +159,7 @@ final class RaftDirectoryManifest {
     var name = String.valueOf(path.getFileName());
     if (name.startsWith("checkpoint.")
         || name.equals(ConsensusProvider.WORK_DIRECTORY)
+        || name.equals(SnapshotStagingDirectory.NAME)
         || name.equals(LOCK)) {
       return;
     }

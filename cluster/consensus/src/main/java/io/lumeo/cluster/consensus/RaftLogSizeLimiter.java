@@ -3,6 +3,7 @@ package io.lumeo.cluster.consensus;
 import java.io.File;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -27,22 +28,26 @@ final class RaftLogSizeLimiter {
   private final long maxBytes;
   private final Supplier<RaftServer.Division> division;
   private final Runnable requestSnapshot;
+  private final FollowerCatchUpTracker catchUp;
 
   /// The sizes of the leader's entries that may not be in the files yet, by index.
   private final TreeMap<Long, Integer> unwritten = new TreeMap<>();
 
   /// The total size of this master's in-flight proposals.
-  private long proposedBytes;
+  private final AtomicLong proposedBytes = new AtomicLong();
 
   /// The bytes that may be admitted before the files are measured again.
-  private long creditBytes;
+  private final AtomicLong creditBytes = new AtomicLong();
 
   private volatile boolean snapshotsFailing;
-  private volatile boolean snapshotsPostponed;
 
   /// @param requestSnapshot must not block
   RaftLogSizeLimiter(
-      long maxBytes, Supplier<RaftServer.Division> division, Runnable requestSnapshot) {
+      long maxBytes,
+      Supplier<RaftServer.Division> division,
+      FollowerCatchUpTracker catchUp,
+      Runnable requestSnapshot) {
+    this.catchUp = catchUp;
     this.maxBytes = maxBytes;
     this.division = division;
     this.requestSnapshot = requestSnapshot;
@@ -62,12 +67,23 @@ final class RaftLogSizeLimiter {
     if (!tryReserve(command.length + OVERHEAD_BYTES)) {
       return false;
     }
-    proposedBytes += command.length + OVERHEAD_BYTES;
+    proposedBytes.addAndGet(command.length + OVERHEAD_BYTES);
     return true;
   }
 
-  synchronized void release(byte[] command) {
-    proposedBytes -= command.length + OVERHEAD_BYTES;
+  /// Like `admit`, but fails instead of measuring the files, and so never waits for the disk.
+  boolean admitWithoutBlocking(byte[] command) {
+    long bytes = command.length + OVERHEAD_BYTES;
+    if (mustMeasure(bytes)) {
+      return false;
+    }
+    creditBytes.addAndGet(-bytes);
+    proposedBytes.addAndGet(bytes);
+    return true;
+  }
+
+  void release(byte[] command) {
+    proposedBytes.addAndGet(-(command.length + OVERHEAD_BYTES));
   }
 
   /// Lifts the limit while snapshots fail: an oversized log is better than an unavailable master.
@@ -75,26 +91,27 @@ final class RaftLogSizeLimiter {
     snapshotsFailing = fail;
   }
 
-  /// Lifts the limit while a follower [catches up][FollowerCatchUpTracker].
-  void setSnapshotsPostponed(boolean postponed) {
-    snapshotsPostponed = postponed;
+  private boolean mustMeasure(long bytes) {
+    return creditBytes.get() < bytes && !snapshotsFailing && !catchUp.isAnyCatchingUp();
   }
 
   private boolean tryReserve(long bytes) {
     var log = division.get().getRaftLog();
     long flushed = log.getFlushIndex();
     unwritten.headMap(flushed, true).clear();
-    if (creditBytes < bytes && !snapshotsFailing && !snapshotsPostponed) {
+    if (mustMeasure(bytes)) {
+      long proposed = proposedBytes.get(); // first, so that no entry is missed on its way to a file
+
       // Segments before the start index are deleted before anything more is written.
       long start = log.getStartIndex();
       var segments =
           segments().stream().filter(it -> start >= 0 && it.lastIndex() >= start).toList();
-      creditBytes =
+      creditBytes.set(
           maxBytes
               - segments.stream().mapToLong(SegmentFile::bytes).sum()
               - unwritten.values().stream().mapToLong(Integer::longValue).sum()
-              - proposedBytes;
-      if (creditBytes < bytes) {
+              - proposed);
+      if (creditBytes.get() < bytes) {
         long last = log.getNextIndex() - 1;
         long purgeableIndex =
             Math.min(log.getLastCommittedIndex(), last - RatisSettings.retainedEntries(maxBytes));
@@ -102,12 +119,12 @@ final class RaftLogSizeLimiter {
           requestSnapshot.run();
           return false;
         }
-        if (flushed < last || proposedBytes > 0) {
+        if (flushed < last || proposed > 0) {
           return false;
         }
       }
     }
-    creditBytes -= bytes;
+    creditBytes.addAndGet(-bytes);
     return true;
   }
 

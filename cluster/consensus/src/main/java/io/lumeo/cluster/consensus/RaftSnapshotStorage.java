@@ -26,6 +26,7 @@ final class RaftSnapshotStorage extends SimpleStateMachineStorage {
   private static final String CHECKPOINT = "checkpoint";
 
   private volatile @Nullable SnapshotInfo withCheckpoint;
+  private volatile boolean needsCleanup;
 
   /// Ratis calls this before each message to a follower, and would list the directory every time
   /// while no snapshot exists. [#verifiedLatest] is called after Ratis installs a snapshot.
@@ -46,24 +47,26 @@ final class RaftSnapshotStorage extends SimpleStateMachineStorage {
 
   /// Returns the path for the checkpoint of [#tempFile], which does not exist.
   Path newTempCheckpoint() throws IOException {
+    needsCleanup = true;
     deleteOrphanedCheckpoints();
     return tempCheckpoint();
   }
 
+  /// While snapshots are postponed, Ratis calls this after every entry.
   @Override
   public void cleanupOldSnapshots(SnapshotRetentionPolicy policy) throws IOException {
-    super.cleanupOldSnapshots(policy);
-    deleteOrphanedCheckpoints();
+    if (needsCleanup) {
+      needsCleanup = false;
+      super.cleanupOldSnapshots(policy);
+      deleteOrphanedCheckpoints();
+    }
   }
 
-  /// Ratis does not sync the files that it receives.
-  void forceAll() throws IOException {
-    try (var files = Files.walk(tempFile().resolveSibling(""))) {
-      for (var file : files.toList()) {
-        force(file);
-      }
-    }
-    force(tempFile().resolveSibling(".."));
+  /// Deletes the files of a snapshot that a crash has interrupted, and returns whether there were
+  /// any.
+  boolean discardDraft() throws IOException {
+    deleteOrphanedCheckpoints();
+    return Files.deleteIfExists(tempFile());
   }
 
   /// Returns the file to which a snapshot is written before it is published.
@@ -75,7 +78,9 @@ final class RaftSnapshotStorage extends SimpleStateMachineStorage {
   void publish(TermIndex last) throws IOException {
     var file = getSnapshotFile(last.getTerm(), last.getIndex());
     if (Files.exists(file.toPath())) {
-      return; // nothing has been applied since, and a follower may be reading it
+      // Nothing has been applied since, and a follower may be reading it.
+      Files.delete(tempFile());
+      return;
     }
     if (Files.exists(tempCheckpoint())) {
       DurableFiles.rename(tempCheckpoint(), checkpointOf(file.toPath()));
@@ -146,7 +151,7 @@ final class RaftSnapshotStorage extends SimpleStateMachineStorage {
     return new FileListSnapshotInfo(files, snapshot.getTermIndex());
   }
 
-  private static List<Path> list(Path directory) throws IOException {
+  static List<Path> list(Path directory) throws IOException {
     if (Files.notExists(directory)) {
       return List.of();
     }

@@ -27,7 +27,6 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import java.util.stream.IntStream;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientReply;
@@ -54,6 +53,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
   private static final System.Logger LOG = System.getLogger(RatisReplicatedLog.class.getName());
   private static final byte[] NO_COMMAND = {};
   private static final Duration SNAPSHOT_TIMEOUT = Duration.ofMinutes(1);
+  private static final Duration SHUTDOWN_LOOP_TIMEOUT = Duration.ofSeconds(10);
 
   /// A member counts as unresponsive after this many election timeouts.
   private static final int UNRESPONSIVE_TIMEOUTS = 4;
@@ -64,7 +64,6 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
   private static final Duration COMMIT_INDEX_FLUSH_INTERVAL = Duration.ofSeconds(1);
   private static final Duration ADDRESS_REFRESH_INTERVAL = Duration.ofMillis(500);
 
-  private static final Duration FOLLOWER_CHECK_INTERVAL = Duration.ofMillis(200);
   private static final Duration VERIFICATION_INTERVAL = Duration.ofDays(1);
 
   static {
@@ -80,8 +79,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
   private final ExecutorService handoffExecutor;
   private final ApplyThread applier;
   private final StateMachine state;
-  private final FollowerCatchUpTracker catchUp = new FollowerCatchUpTracker();
-  private volatile boolean isCatchingUp;
+  private final FollowerCatchUpTracker catchUp;
   private final RatisStateMachineAdapter machine;
   private final RaftLogSizeLimiter limiter;
   private final RaftServer server;
@@ -123,10 +121,21 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
             new ThreadPoolExecutor.DiscardPolicy());
     this.state = state;
     applier = new ApplyThread(self + "-apply", loop, settings.onFailure());
-    machine = new RatisStateMachineAdapter(applier, state, new RaftEventHandler());
+    var staging =
+        new SnapshotStagingDirectory(settings.directory().resolve(credentials.clusterUuid()));
+    staging.recover();
+    catchUp =
+        new FollowerCatchUpTracker(
+            RatisSettings.retainedEntries(settings.maxLogBytes()),
+            System::nanoTime,
+            () -> runOnLoop(this::onSendingCheckpoint));
+    machine = new RatisStateMachineAdapter(applier, state, staging, new RaftEventHandler());
     limiter =
         new RaftLogSizeLimiter(
-            settings.maxLogBytes(), this::division, () -> runOnLoop(this::reclaimLogSpace));
+            settings.maxLogBytes(),
+            this::division,
+            catchUp,
+            () -> runOnLoop(this::reclaimLogSpace));
     server =
         RaftServer.newBuilder()
             .setServerId(self)
@@ -136,7 +145,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
                     RaftMembership.toPeers(RaftMembership.readInitial(settings.directory()))))
             .setStateMachine(machine)
             .setProperties(RatisSettings.properties(settings))
-            .setParameters(RatisSettings.parameters(credentials, limiter))
+            .setParameters(RatisSettings.parameters(credentials, limiter, catchUp, staging))
             .setOption(RaftStorage.StartupOption.RECOVER)
             .build();
     division = server.getDivision(group);
@@ -167,7 +176,6 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
     log.running = true;
     log.runOnLoop(log::flushCommitIndex);
     log.runOnLoop(log::refreshAddresses);
-    log.runOnLoop(log::watchFollowers);
     log.runOnLoop(log::scheduleVerification);
     return log;
   }
@@ -276,6 +284,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
   public void close() throws IOException {
     boolean wasRunning = running;
     running = false;
+    applier.limitLoopWait(SHUTDOWN_LOOP_TIMEOUT);
     try (commitIndex;
         server) {
       transferLeadership();
@@ -336,41 +345,11 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
     }
   }
 
-  private void watchFollowers() {
-    if (!running) {
-      return;
-    }
-    loop.schedule(FOLLOWER_CHECK_INTERVAL, this::watchFollowers);
-    var log = division.getRaftLog();
-    boolean wasCatchingUp = isCatchingUp;
-
-    isCatchingUp =
-        machine.latestCheckpoint().isPresent()
-            && catchUp.update(
-                followers(),
-                log.getStartIndex(),
-                log.getNextIndex() - RatisSettings.retainedEntries(settings.maxLogBytes()),
-                loop.nanos());
-    limiter.setSnapshotsPostponed(isCatchingUp);
-    if (isCatchingUp && !wasCatchingUp) {
-      LOG.log(
-          Level.INFO,
-          "sending a checkpoint to another master; the Raft log grows until it has caught up");
-      verifyCheckpoint(); // the follower would reject a damaged one again and again
-    }
-  }
-
-  private List<FollowerCatchUpTracker.Follower> followers() {
-    var followers = division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList();
-    var nextIndexes = division.getInfo().getFollowerNextIndices();
-    return IntStream.range(
-            0, nextIndexes == null ? 0 : Math.min(nextIndexes.length, followers.size()))
-        .mapToObj(i ->
-            new FollowerCatchUpTracker.Follower(
-                followers.get(i).getId().getId().toStringUtf8(),
-                nextIndexes[i],
-                Duration.ofMillis(followers.get(i).getLastRpcElapsedTimeMs())))
-        .toList();
+  private void onSendingCheckpoint() {
+    LOG.log(
+        Level.INFO,
+        "sending a checkpoint to another master; the Raft log grows until it has caught up");
+    verifyCheckpoint(); // the follower would reject a damaged one again and again
   }
 
   /// Finds damage in files that nobody reads, while the other masters still have intact copies.
@@ -408,12 +387,37 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
       if (!running || !division.getInfo().isLeader()) {
         var refused = deferred.remove();
         runOnLoop(() -> refused.result().completeExceptionally(notLeader(null)));
-      } else if (limiter.admit(deferred.element().command())) {
+      } else if (limiter.admitWithoutBlocking(deferred.element().command())) {
         submit(deferred.remove());
       } else {
         retrying = true;
-        loop.schedule(RETRY_DELAY, this::submitDeferred);
+        measureLogAndSubmit(deferred.element().command());
       }
+    }
+  }
+
+  private void measureLogAndSubmit(byte[] command) {
+    loop.onComplete(
+        loop.runBlocking(() -> admit(command)),
+        isAdmitted -> {
+          if (isAdmitted) {
+            submit(deferred.remove());
+            submitDeferred();
+          } else {
+            loop.schedule(RETRY_DELAY, this::submitDeferred);
+          }
+        },
+        loop::fatal);
+  }
+
+  private boolean admit(byte[] command) {
+    try {
+      return limiter.admit(command);
+    } catch (IllegalArgumentException | IllegalStateException e) {
+      if (running) {
+        throw e;
+      }
+      return false; // Ratis has closed its log meanwhile
     }
   }
 
@@ -539,7 +543,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
 
   @Override
   public CompletableFuture<Long> compact() {
-    if (isCatchingUp) {
+    if (catchUp.isAnyCatchingUp()) {
       return ClusterException.failure(
           Code.BUSY,
           "another master is copying the latest snapshot; try again when it has caught up");
@@ -566,7 +570,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
   }
 
   private void snapshotIfDue() {
-    if (running && !isCatchingUp && bytesSinceSnapshot >= settings.maxLogBytes() / 4) {
+    if (running && !catchUp.isAnyCatchingUp() && bytesSinceSnapshot >= settings.maxLogBytes() / 4) {
       loop.onComplete(
           compact(),
           _ -> {},
@@ -633,9 +637,29 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
       snapshotIfDue();
     }
 
+    /// A leader that has applied all earlier terms knows every acknowledged change.
+    @Override
+    public void onEmptyEntryCommitted(ClientId proposer, long callId) {
+      if (proposer.equals(client)) {
+        runOnLoop(() -> {
+          var proposal = leaderTerm() > 0 ? proposals.remove(callId) : null;
+          if (proposal != null) {
+            proposal.complete(Ack.OK);
+          }
+        });
+      }
+    }
+
+    /// Verifies in the background, because the leader may already count on this master.
+    @Override
+    public void onSnapshotInstalled() {
+      LOG.log(Level.INFO, "installed the snapshot from the leader");
+      runOnLoop(RatisReplicatedLog.this::verifyCheckpoint);
+    }
+
     @Override
     public boolean isFollowerCatchingUp() {
-      return isCatchingUp;
+      return catchUp.isAnyCatchingUp();
     }
 
     /// Operators also search the log for the Chinese phrase.

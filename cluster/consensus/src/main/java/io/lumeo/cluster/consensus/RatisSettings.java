@@ -10,6 +10,7 @@ import java.security.Security;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
@@ -25,6 +26,9 @@ import org.apache.ratis.util.TimeDuration;
 
 /// The Ratis configuration of a master, with the reasons for overriding the defaults.
 final class RatisSettings {
+  /// How many chunks of a snapshot the leader sends without a response.
+  static final int SNAPSHOT_CHUNKS_IN_FLIGHT = 8;
+
   /// The maximum size of one append request to a follower.
   private static final int BATCH_BYTES = 4 * ReplicatedLog.MAX_COMMAND_BYTES;
 
@@ -55,13 +59,19 @@ final class RatisSettings {
   }
 
   /// Configures mutual TLS that accepts only master certificates.
-  static Parameters parameters(NodeCredentials credentials, RaftLogSizeLimiter limiter) {
+  static Parameters parameters(
+      NodeCredentials credentials,
+      RaftLogSizeLimiter limiter,
+      FollowerCatchUpTracker catchUp,
+      SnapshotStagingDirectory staging) {
     var parameters = new Parameters();
+    parameters.put(CheckpointLogAppender.TRACKER_PARAMETER, catchUp, FollowerCatchUpTracker.class);
     GrpcConfigKeys.Server.setServicesCustomizer(
         parameters,
         (server, _) ->
             server
                 .intercept(new AppendBackpressureInterceptor(limiter))
+                .intercept(new SnapshotReceiveInterceptor(staging))
                 .intercept(new RaftRecipientInterceptor(credentials.peer().id())));
     GrpcConfigKeys.TLS.setConf(
         parameters,
@@ -95,6 +105,9 @@ final class RatisSettings {
   }
 
   private static void configureTransport(RaftProperties properties, InetSocketAddress listen) {
+    RaftConfigKeys.Rpc.setType(properties, new CheckpointLogAppender.Transport());
+    GrpcConfigKeys.Server.setInstallSnapshotRequestElementLimit(
+        properties, SNAPSHOT_CHUNKS_IN_FLIGHT);
     GrpcConfigKeys.Server.setHost(properties, listen.getAddress().getHostAddress());
     GrpcConfigKeys.Server.setPort(properties, listen.getPort());
     // Batches are too small to hold up a heartbeat, and a second channel costs a handshake.

@@ -5,6 +5,8 @@ import io.lumeo.cluster.protocol.ReplicatedLog;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -30,6 +32,9 @@ import org.jspecify.annotations.Nullable;
 /// Adapts the state machine to Ratis, passing entries and snapshots to the [ApplyThread] in log
 /// order.
 final class RatisStateMachineAdapter extends BaseStateMachine {
+  private static final System.Logger LOG =
+      System.getLogger(RatisStateMachineAdapter.class.getName());
+
   /// A listener for events of the Raft server.
   interface RaftEventListener {
     /// Called on the loop after an entry is applied. An entry without a command has the result
@@ -39,7 +44,13 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
     /// Called on the apply thread before an entry is applied.
     void onCommitted(TermIndex entry) throws IOException;
 
+    /// Called when an entry without a command is committed, even if earlier ones wait for the disk.
+    void onEmptyEntryCommitted(ClientId client, long callId);
+
     void onLeaderChanged(String leader);
+
+    /// Called after the leader's snapshot was loaded.
+    void onSnapshotInstalled();
 
     /// Whether a follower needs the latest snapshot and the entries after it.
     boolean isFollowerCatchingUp();
@@ -57,10 +68,15 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
   private final ApplyThread applier;
   private final ReplicatedLog.StateMachine state;
   private final RaftEventListener listener;
+  private final SnapshotStagingDirectory staging;
   private final RaftSnapshotStorage snapshots = new RaftSnapshotStorage();
 
   RatisStateMachineAdapter(
-      ApplyThread applier, ReplicatedLog.StateMachine state, RaftEventListener listener) {
+      ApplyThread applier,
+      ReplicatedLog.StateMachine state,
+      SnapshotStagingDirectory staging,
+      RaftEventListener listener) {
+    this.staging = staging;
     this.applier = applier;
     this.state = state;
     this.listener = listener;
@@ -71,7 +87,12 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
       throws IOException {
     super.initialize(server, group, storage);
     snapshots.init(storage);
-    loadLatest(false);
+    if (snapshots.discardDraft()) {
+      LOG.log(
+          Level.WARNING,
+          "discarding a partly written snapshot; its entries are still in the Raft log");
+    }
+    loadLatest();
   }
 
   Path snapshotDirectory() {
@@ -82,6 +103,9 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
   public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
     var entry = transaction.getLogEntry();
     var data = entry.getStateMachineLogEntry();
+    if (data.getLogData().isEmpty()) {
+      listener.onEmptyEntryCommitted(ClientId.valueOf(data.getClientId()), data.getCallId());
+    }
     return applier.submit(loop -> {
       listener.onCommitted(TermIndex.valueOf(entry));
       var command = data.getLogData();
@@ -141,6 +165,11 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
   /// Called, perhaps more than once, before the leader's snapshot is installed.
   @Override
   public synchronized void pause() {
+    try {
+      staging.forceAll();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
     if (getLifeCycleState() == LifeCycle.State.RUNNING) {
       getLifeCycle().transition(LifeCycle.State.PAUSING);
       getLifeCycle().transition(LifeCycle.State.PAUSED);
@@ -149,7 +178,9 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
 
   @Override
   public void reinitialize() throws IOException {
-    loadLatest(true);
+    staging.onInstalled();
+    loadLatest();
+    listener.onSnapshotInstalled();
   }
 
   @Override
@@ -164,15 +195,12 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
         : Optional.empty();
   }
 
-  private synchronized void loadLatest(boolean isReceived) throws IOException {
+  private synchronized void loadLatest() throws IOException {
     var latest = snapshots.verifiedLatest();
     if (latest.isPresent()) {
       var file = latest.get().getFile().getPath();
       var checkpoint = RaftSnapshotStorage.checkpointOf(file);
-      if (isReceived) {
-        snapshots.forceAll();
-        state.verifyCheckpoint(checkpoint);
-      }
+
       try (var in = new BufferedInputStream(Files.newInputStream(file), 1 << 16)) {
         var _ =
             applier.await(loop -> {

@@ -190,6 +190,22 @@ class RatisReplicatedLogTest {
   }
 
   @Test
+  void leadershipIsConfirmedWhileACommandWaitsForTheDisk() throws Exception {
+    var disk = new CompletableFuture<Boolean>();
+    try (var group = new RatisTestCluster(directory, "a")) {
+      var leader = group.leader();
+      leader.state().disk = disk;
+      try {
+        var stalled = leader.ask(log -> log.propose(new byte[SMALL]));
+        assertThat(leader.ask(ReplicatedLog::confirmLeadership)).succeedsWithin(TestTimeouts.HANG);
+        assertThat(stalled).isNotDone();
+      } finally {
+        disk.complete(true);
+      }
+    }
+  }
+
+  @Test
   void aNewMemberStartsFromASnapshot() throws IOException {
     try (var group = new RatisTestCluster(directory, "a")) {
       for (int i = 0; i < 3 * RatisTestCluster.MAX_LOG_BYTES / 2 / LARGE; i++) {

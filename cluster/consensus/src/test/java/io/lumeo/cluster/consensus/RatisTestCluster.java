@@ -7,6 +7,7 @@ import io.lumeo.cluster.network.CertificateAuthority;
 import io.lumeo.cluster.network.ConsensusProvider;
 import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.network.SerialEventLoop;
+import io.lumeo.cluster.protocol.LoopCaller;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.ReplicatedLog.RaftMember;
@@ -16,6 +17,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -28,7 +30,9 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /// Real Ratis servers in one process, called `a`, `b`, `c` and so on, whose state is the list of
@@ -48,6 +52,13 @@ final class RatisTestCluster implements AutoCloseable {
   static final class RecordingStateMachine implements ReplicatedLog.StateMachine {
     final List<String> commands = new CopyOnWriteArrayList<>();
     volatile int loads;
+    final AtomicInteger verifications = new AtomicInteger();
+
+    /// The content of the checkpoint's file; if empty, there is no checkpoint.
+    volatile byte[] table = {};
+
+    /// Commands wait for this future, off the loop.
+    volatile CompletableFuture<Boolean> disk = CompletableFuture.completedFuture(true);
 
     /// Snapshots wait for this future, and fail if it completes with false.
     volatile CompletableFuture<Boolean> saving = CompletableFuture.completedFuture(true);
@@ -71,6 +82,36 @@ final class RatisTestCluster implements AutoCloseable {
       commands.clear();
       commands.addAll(new String(snapshot.readAllBytes(), StandardCharsets.UTF_8).lines().toList());
       loads++;
+    }
+
+    @Override
+    public Supplier<Object> prepare(byte[] command, LoopCaller loop) {
+      disk.join();
+      return () -> apply(command);
+    }
+
+    @Override
+    public void saveCheckpoint(OutputStream snapshot, Path checkpoint, LoopCaller loop)
+        throws IOException {
+      loop.run(() -> save(snapshot));
+      if (table.length > 0) {
+        Files.write(Files.createDirectory(checkpoint).resolve("table"), table);
+        Files.createFile(checkpoint.resolve("empty"));
+      }
+    }
+
+    @Override
+    public void loadCheckpoint(InputStream snapshot, Path checkpoint, LoopCaller loop)
+        throws IOException {
+      if (Files.exists(checkpoint)) {
+        table = Files.readAllBytes(checkpoint.resolve("table"));
+      }
+      loop.run(() -> load(snapshot));
+    }
+
+    @Override
+    public void verifyCheckpoint(Path checkpoint) {
+      verifications.incrementAndGet();
     }
   }
 

@@ -19,16 +19,20 @@ import io.lumeo.cluster.network.CertificateService;
 import io.lumeo.cluster.network.ConsensusProvider;
 import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.network.TlsRpcTransport;
+import io.lumeo.cluster.node.rocksdb.RocksDbStore;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.MasterClient;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
+import io.lumeo.common.DurableFiles;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.problem.Problem;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,12 +44,16 @@ final class MasterBootstrap implements NodeHealthReporter {
   private static final System.Logger LOG = System.getLogger(MasterBootstrap.class.getName());
   private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(1);
   private static final Duration JOIN_RETRY_DELAY = Duration.ofSeconds(2);
+  private static final Duration DISK_CHECK_INTERVAL = Duration.ofSeconds(5);
 
   private final ReplicatedLog log;
   private final Master master;
   private final MasterStateMachine machine;
+  private RocksDbStore.DiskUsage disk;
 
-  private MasterBootstrap(ReplicatedLog log, Master master, MasterStateMachine machine) {
+  private MasterBootstrap(
+      ReplicatedLog log, Master master, MasterStateMachine machine, RocksDbStore.DiskUsage disk) {
+    this.disk = disk;
     this.log = log;
     this.master = master;
     this.machine = machine;
@@ -85,6 +93,13 @@ final class MasterBootstrap implements NodeHealthReporter {
     var master =
         CompletableFuture.supplyAsync(() -> new Master(loop, network, log, raft.state(), own), loop)
             .join();
+    // Only a master that was never a member requests to join; a removed one stays out. The marker
+    // tells them apart after a restart, because a new master learns the members before it is one.
+    var joinMarker = configuration.dataDirectory().resolve("joining");
+    if (CompletableFuture.supplyAsync(log::status, loop).join().members().isEmpty()) {
+      DurableFiles.write(joinMarker, new byte[0]);
+    }
+    boolean mustJoin = Files.exists(joinMarker) && !configuration.masters().isEmpty();
     loop.execute(() -> {
       backup.ifPresent(given -> {
         master.restoreFrom(given);
@@ -93,22 +108,19 @@ final class MasterBootstrap implements NodeHealthReporter {
       master.start();
       versions.start();
       CertificateRenewer.start(loop, network, credentials, List.of(configuration.endpoint()));
-      // Only a master that was never a member requests to join; a removed one stays out.
-      if (log.status().members().isEmpty() && !configuration.masters().isEmpty()) {
+      if (mustJoin) {
         var others = new MasterClient(loop, network, configuration.masters());
-        requestMembership(loop, others, configuration.member(role));
+        requestMembership(loop, others, configuration.member(role), joinMarker);
       }
     });
     var logged =
         new AuditLoggingService(master, raft.state(), () -> log.leaderTerm() > 0, node.requests());
     var service = new CertificateService(loop, ca, credentials, master, versions.wrap(logged));
     var calls = new BlockingClusterClient(loop, network, configuration.endpoint());
-    node.listen(
-        loop,
-        credentials,
-        service,
-        new MasterBootstrap(log, master, raft.state()),
-        routes(calls, new RaftRoutes(loop, log)));
+    var store = raft.stored().store();
+    var monitor = new MasterBootstrap(log, master, raft.state(), store.diskUsage());
+    loop.execute(() -> monitor.scheduleDiskCheck(loop, store));
+    node.listen(loop, credentials, service, monitor, routes(calls, new RaftRoutes(loop, log)));
   }
 
   private static List<ApiRoute> routes(BlockingClusterClient calls, RaftRoutes raft) {
@@ -132,9 +144,11 @@ final class MasterBootstrap implements NodeHealthReporter {
   }
 
   private static void requestMembership(
-      EventLoop loop, MasterClient others, ReplicatedLog.RaftMember self) {
+      EventLoop loop, MasterClient others, ReplicatedLog.RaftMember self, Path joinMarker) {
     loop.onComplete(
-        others.call(new ClusterAdminRequest.AddMaster(self), JOIN_TIMEOUT, JOIN_TIMEOUT),
+        others
+            .call(new ClusterAdminRequest.AddMaster(self), JOIN_TIMEOUT, JOIN_TIMEOUT)
+            .thenCompose(_ -> loop.runBlocking(() -> Files.deleteIfExists(joinMarker))),
         _ -> LOG.log(Level.INFO, "{0} joined the Raft group", self.node()),
         failure -> {
           LOG.log(
@@ -142,8 +156,21 @@ final class MasterBootstrap implements NodeHealthReporter {
               "master {0} is not a member of the Raft group yet: {1}",
               self.node(),
               failure.getMessage());
-          loop.schedule(JOIN_RETRY_DELAY, () -> requestMembership(loop, others, self));
+          loop.schedule(JOIN_RETRY_DELAY, () -> requestMembership(loop, others, self, joinMarker));
         });
+  }
+
+  private void scheduleDiskCheck(EventLoop loop, RocksDbStore store) {
+    loop.schedule(
+        DISK_CHECK_INTERVAL,
+        () ->
+            loop.onComplete(
+                loop.runBlocking(store::diskUsage),
+                usage -> {
+                  disk = usage;
+                  scheduleDiskCheck(loop, store);
+                },
+                loop::fatal));
   }
 
   @Override
@@ -179,6 +206,12 @@ final class MasterBootstrap implements NodeHealthReporter {
         "file_metadata_ratio",
         "Fraction of the metadata memory limit in use; new files are rejected when it reaches 1.",
         stats.fileMemoryRatio());
+    metrics.gauge("file_metadata_bytes", "Size of the file metadata on disk.", disk.sizeBytes());
+    metrics.gauge("metadata_disk_free_bytes", "Free space on the metadata disk.", disk.freeBytes());
+    metrics.gauge(
+        "metadata_disk_reserve_bytes",
+        "Free space below which the leader rejects new files.",
+        disk.reserveBytes());
     metrics.counter("api_requests", "Requests handled.", stats.requests());
     metrics.gauge("api_latency_ms", "Recent mean request latency.", stats.apiLatencyMillis());
     metrics.gauge(

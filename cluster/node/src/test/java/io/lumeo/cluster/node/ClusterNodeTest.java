@@ -72,6 +72,9 @@ class ClusterNodeTest {
               "raft_term{",
               "metadata_count{",
               "file_metadata_ratio{",
+              "file_metadata_bytes{",
+              "metadata_disk_free_bytes{",
+              "metadata_disk_reserve_bytes{",
               "api_latency_ms{",
               "heartbeat_failure_ratio{");
       assertThat(get(layout.node("datanode-1"), "/metrics"))

@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -23,11 +24,14 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.Checkpoint;
+import org.rocksdb.EnvOptions;
+import org.rocksdb.IngestExternalFileOptions;
 import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Slice;
+import org.rocksdb.SstFileWriter;
 import org.rocksdb.Status;
 
 /// A [KeyValueStore] in RocksDB. Thread-safe.
@@ -43,6 +47,15 @@ public final class RocksDbStore implements KeyValueStore, Closeable {
   private static final String CONTENTS = "CONTENTS";
 
   private static final long MIN_FREE_BYTES = 256 << 20;
+
+  /// The size of the table files, and the free space on their file system.
+  public record DiskUsage(long sizeBytes, long freeBytes) {
+    /// The free space that new files may not use. Compaction rewrites files that the last
+    /// checkpoints still hold.
+    public long reserveBytes() {
+      return Math.max(MIN_FREE_BYTES, sizeBytes / 4);
+    }
+  }
 
   /// A call to the open database.
   private interface Call<T> {
@@ -127,15 +140,52 @@ public final class RocksDbStore implements KeyValueStore, Closeable {
         });
   }
 
-  /// Compaction rewrites files that the last checkpoints still hold, so a quarter is kept free.
   @Override
   public boolean isNearlyFull() {
-    var view = live;
-    return view.db != null
-        && view.call(() ->
-            database.toFile().getUsableSpace()
-                < Math.max(
-                    MIN_FREE_BYTES, view.db().getLongProperty("rocksdb.live-sst-files-size") / 4));
+    var usage = diskUsage();
+    return live.db != null && usage.freeBytes() < usage.reserveBytes();
+  }
+
+  /// Measures the store, and may wait for the disk.
+  public DiskUsage diskUsage() {
+    lock.readLock().lock();
+    try {
+      var view = live;
+      var existing = database.toAbsolutePath();
+      while (Files.notExists(existing)) {
+        existing = existing.resolveSibling("");
+      }
+      return new DiskUsage(
+          view.db == null || isClosed
+              ? 0
+              : view.call(() -> view.db().getLongProperty("rocksdb.live-sst-files-size")),
+          existing.toFile().getUsableSpace());
+    } finally {
+      lock.readLock().unlock();
+    }
+  }
+
+  /// Adds rows as one table file, which is much faster than [#put] for a bulk load.
+  ///
+  /// @param rows at least one, in ascending order
+  public void ingest(Iterator<Row> rows) {
+    var view = writable();
+    var file = database.resolve("ingested").toString();
+    var _ =
+        view.call(() -> {
+          try (var environment = new EnvOptions();
+              var writer = new SstFileWriter(environment, options.existing);
+              var ingestion = new IngestExternalFileOptions()) {
+            writer.open(file);
+            while (rows.hasNext()) {
+              var row = rows.next();
+              writer.put(row.key(), row.value());
+            }
+            writer.finish();
+            view.db().ingestExternalFile(List.of(file), ingestion.setMoveFiles(true));
+            return true;
+          }
+        });
   }
 
   /// Creates a durable directory with the current rows, or nothing if there is no database.
@@ -155,7 +205,11 @@ public final class RocksDbStore implements KeyValueStore, Closeable {
             }
           });
     } catch (RocksDBException e) {
-      throw describe(e);
+      var failure = describe(e);
+      if (failure instanceof StorageException.Damaged) {
+        var _ = fail(failure); // no later checkpoint could succeed
+      }
+      throw failure;
     }
     DurableFiles.write(target.resolve(CONTENTS), listContents(target));
   }

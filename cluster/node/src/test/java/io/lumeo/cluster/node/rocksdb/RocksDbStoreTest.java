@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.cluster.metadata.kv.KeyValueReader;
 import io.lumeo.cluster.metadata.kv.KeyValueStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -102,6 +103,23 @@ class RocksDbStoreTest extends KeyValueStoreContract {
     }
     assertThatThrownBy(() -> store.restore(checkpoint))
         .isInstanceOf(StorageException.Damaged.class);
+  }
+
+  @Test
+  void ingestedRowsAreReadAndMeasured() {
+    assertThat(store.diskUsage().sizeBytes()).isZero();
+    assertThat(store.diskUsage().freeBytes()).isPositive();
+    for (byte key = 0; key < 2; key++) {
+      store.ingest(List.of(new KeyValueReader.Row(new byte[] {key}, KEY)).iterator());
+    }
+    assertThat(store.scan(new byte[0], new byte[] {2}, 10)).hasSize(2);
+    assertThat(store.diskUsage().sizeBytes()).isPositive();
+  }
+
+  @Test
+  void reserveGrowsWithTheStore() {
+    assertThat(new RocksDbStore.DiskUsage(0, 0).reserveBytes()).isEqualTo(256 << 20);
+    assertThat(new RocksDbStore.DiskUsage(4L << 30, 0).reserveBytes()).isEqualTo(1 << 30);
   }
 
   private Path checkpoint() throws IOException {

@@ -1,0 +1,60 @@
+package io.lumeo.cluster.consensus;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Test;
+
+class ApplyThreadTest {
+  private final List<Throwable> failures = new CopyOnWriteArrayList<>();
+  private final IOException diskError = new IOException("disk error");
+
+  @Test
+  void checkedExceptionFailsOnlyItsTask() throws IOException {
+    try (var applier = new ApplyThread("apply", Runnable::run, failures::add)) {
+      assertThatThrownBy(() ->
+              applier.await(loop ->
+                  loop.call(() -> {
+                    throw diskError;
+                  })))
+          .isSameAs(diskError);
+      assertThat(applier.<String>await(_ -> "next")).isEqualTo("next");
+      assertThat(failures).isEmpty();
+    }
+  }
+
+  @Test
+  void nothingRunsAfterAHalfAppliedCommand() {
+    try (var applier = new ApplyThread("apply", Runnable::run, failures::add)) {
+      var failed =
+          applier.submit(_ -> {
+            throw new UncheckedIOException(diskError);
+          });
+      assertThatThrownBy(() -> applier.await(_ -> "snapshot")).hasMessageContaining("has stopped");
+      assertThat(failed).isCompletedExceptionally();
+      assertThat(failures).containsExactly(diskError);
+    }
+  }
+
+  @Test
+  void failedLoopDoesNotBlockTheShutdown() {
+    try (var applier = new ApplyThread("apply", _ -> {}, failures::add)) {
+      var snapshot = applier.submit(loop -> loop.call(() -> "snapshot"));
+      applier.limitLoopWait(Duration.ZERO);
+      assertThatThrownBy(snapshot::join).hasMessageContaining("has stopped");
+      assertThat(failures).isEmpty();
+    }
+  }
+
+  @Test
+  void closedThreadRejectsTasks() {
+    var applier = new ApplyThread("apply", Runnable::run, failures::add);
+    applier.close();
+    assertThat(applier.submit(_ -> "late")).isCompletedExceptionally();
+  }
+}
