@@ -162,6 +162,22 @@ tests:
             exp_annotations:
               summary: "Metadata takes more than 80 % of the memory that the masters of a give it"
               description: "At 100 % new files are refused. Delete files or snapshots permanently, shorten the retention of versions and trash, or enlarge the heap."
+  - name: "MetadataDiskLow"
+    interval: 30s
+    input_series:
+      - {series: 'lumeofs_metadata_disk_free_bytes{cluster="a",node="n1"}', values: 199x60}
+      - {series: 'lumeofs_metadata_disk_reserve_bytes{cluster="a",node="n1"}', values: 100x60}
+      - {series: 'lumeofs_metadata_disk_free_bytes{cluster="a",node="n2"}', values: 200x60}
+      - {series: 'lumeofs_metadata_disk_reserve_bytes{cluster="a",node="n2"}', values: 100x60}
+    alert_rule_test:
+      - {eval_time: 270s, alertname: MetadataDiskLow, exp_alerts: []}
+      - eval_time: 300s
+        alertname: MetadataDiskLow
+        exp_alerts:
+          - exp_labels: {cluster: "a", node: "n1", severity: "warning"}
+            exp_annotations:
+              summary: "The metadata disk of n1 is nearly full"
+              description: "The leader refuses new files when only its reserve is free, and a master with a full disk exits. Free or add space."
   - name: "HighIOLatency"
     interval: 30s
     input_series:

@@ -83,6 +83,14 @@ groups:
         annotations:
           summary: "Metadata takes more than 80 % of the memory that the masters of {{ $labels.cluster }} give it"
           description: "At 100 % new files are refused. Delete files or snapshots permanently, shorten the retention of versions and trash, or enlarge the heap."
+      - alert: MetadataDiskLow
+        expr: lumeofs_metadata_disk_free_bytes < 2 * lumeofs_metadata_disk_reserve_bytes
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The metadata disk of {{ $labels.node }} is nearly full"
+          description: "The leader refuses new files when only its reserve is free, and a master with a full disk exits. Free or add space."
       - alert: HighIOLatency
         expr: lumeofs_io_latency_ms > 20
         for: 5m

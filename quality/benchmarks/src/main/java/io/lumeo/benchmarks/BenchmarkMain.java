@@ -130,7 +130,8 @@ public final class BenchmarkMain {
       case "cluster-s3" -> S3Benchmark.run(root, scratch);
       case "cluster-files" -> new FilesBenchmark(root, scratch).transfers();
       case "cluster-listing" -> new FilesBenchmark(root, scratch).listing();
-      case "scale" -> ScaleBenchmark.run(root, scratch);
+      case "scale" -> ScaleBenchmark.files(root, scratch);
+      case "scale-volumes" -> ScaleBenchmark.volumes(root, scratch);
       case "erasure" -> ErasureCodingBenchmark.run();
       case "reads" -> EngineBenchmark.reads();
       case "trees" -> EngineBenchmark.trees();
@@ -146,7 +147,7 @@ public final class BenchmarkMain {
       case "transfer" -> SnapshotTransferBenchmark.run(scratch);
       default ->
           throw new IllegalArgumentException(
-              ("no part '%s'; there are peers, tls, limits, flushes, mounted, store, erasure, reads, trees, snapshots, open, process, metadata, server, scale,"
+              ("no part '%s'; there are peers, tls, limits, flushes, mounted, store, erasure, reads, trees, snapshots, open, process, metadata, server, scale, scale-volumes,"
                       + " cluster with its parts cluster-volumes, cluster-operations, cluster-s3,"
                       + " cluster-overload, cluster-fairness, cluster-files and cluster-listing, and"
                       + " hosts with its parts digest, doctor, agent, ssh, transfer")

@@ -1,7 +1,5 @@
 package io.lumeo.cluster.consensus;
 
-import org.junit.jupiter.api.BeforeEach;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -9,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import io.lumeo.cluster.network.ConsensusProvider;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ReplicatedLog;
-import io.lumeo.compatibility.DeviceContents;
 import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,6 +15,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.server.RaftServer;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,7 +29,10 @@ class CheckpointTransferTest {
 
   @TempDir Path directory;
 
-@BeforeEach void fillTable() { new Random(1).nextBytes(table); }
+  @BeforeEach
+  void fillTable() {
+    new Random(1).nextBytes(table);
+  }
 
   /// Ozone's followers received one checkpoint after another, because the leader purged its log
   /// meanwhile (RATIS-1582).

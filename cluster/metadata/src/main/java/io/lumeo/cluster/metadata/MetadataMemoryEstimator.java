@@ -8,8 +8,8 @@ import io.lumeo.cluster.protocol.files.S3PropertyKeys;
 import java.util.Set;
 
 /// Estimates the heap usage of a [ClusterState], and how much a command would add to it. Estimates
-/// take no part in applying commands, so they may differ between releases. `./dev bench scale`
-/// compares them with the real heap.
+/// take no part in applying commands, so they may differ between releases. `./dev bench
+/// scale-volumes` compares them with the real heap.
 public final class MetadataMemoryEstimator {
   private static final long EXTENT_BYTES = 200;
   private static final long SLOT_BYTES = 5;

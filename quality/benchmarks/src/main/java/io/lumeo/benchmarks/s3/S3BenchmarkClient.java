@@ -24,7 +24,7 @@ import java.util.Locale;
 /// A minimal S3 client on one persistent HTTP/1.1 connection. An SDK would use more CPU time than
 /// some of the servers, with which it shares the cores. Requests are signed, but their bodies are
 /// not. Servers accept the signatures for 15 minutes after the client is created. Not thread-safe.
-final class S3BenchmarkClient implements Closeable {
+public final class S3BenchmarkClient implements Closeable {
   private static final String BUCKET = "/benchmark";
   private static final String SIGNED_HEADERS = "host;x-amz-content-sha256;x-amz-date";
   private static final int TIMEOUT_MILLIS = 60_000;
@@ -44,7 +44,7 @@ final class S3BenchmarkClient implements Closeable {
 
   private int bodyBytes;
 
-  S3BenchmarkClient(Endpoint endpoint) throws IOException {
+  public S3BenchmarkClient(Endpoint endpoint) throws IOException {
     socket = new Socket(endpoint.url().getHost(), endpoint.url().getPort());
     socket.setTcpNoDelay(true);
     socket.setSoTimeout(TIMEOUT_MILLIS);
@@ -59,16 +59,16 @@ final class S3BenchmarkClient implements Closeable {
     key = new S3SigningKey(endpoint.secret(), scope);
   }
 
-  void createBucket() throws IOException {
+  public void createBucket() throws IOException {
     call("PUT", BUCKET, "", EMPTY);
   }
 
-  void put(String name, ByteBuffer content) throws IOException {
+  public void put(String name, ByteBuffer content) throws IOException {
     call("PUT", BUCKET + "/" + name, "", content);
   }
 
   /// @throws IOException if the object differs from the expected content
-  void get(String name, ByteBuffer expected) throws IOException {
+  public void get(String name, ByteBuffer expected) throws IOException {
     call("GET", BUCKET + "/" + name, "", EMPTY);
     if (expected.mismatch(ByteBuffer.wrap(body, 0, bodyBytes)) >= 0) {
       throw new IOException("object %s differs from the uploaded content".formatted(name));
@@ -76,7 +76,7 @@ final class S3BenchmarkClient implements Closeable {
   }
 
   /// Lists all pages of a prefix, and returns the number of keys.
-  int list(String prefix) throws IOException {
+  public int list(String prefix) throws IOException {
     var query = "list-type=2&max-keys=1000&prefix=" + URLEncoder.encode(prefix, ISO_8859_1);
     int count = 0;
     for (var continuation = ""; ; ) {

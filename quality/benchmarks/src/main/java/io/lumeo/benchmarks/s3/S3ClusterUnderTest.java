@@ -6,7 +6,7 @@ import java.net.URI;
 import java.util.List;
 
 /// A cluster that serves S3 over HTTP.
-interface S3ClusterUnderTest extends Closeable {
+public interface S3ClusterUnderTest extends Closeable {
   /// The address of a cluster, and an access key that may create buckets.
   record Endpoint(URI url, String keyId, String secret) {}
 

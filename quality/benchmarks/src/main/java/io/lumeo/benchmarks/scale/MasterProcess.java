@@ -17,6 +17,7 @@ import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.ReplicatedLog;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -74,6 +75,10 @@ final class MasterProcess implements AutoCloseable {
 
   /// Stores a state as the master's Raft snapshot. Call before [#start].
   void seed(ClusterState state) throws IOException {
+    seed(node, new MasterStateMachine(state));
+  }
+
+  static void seed(NodeConfiguration node, ReplicatedLog.StateMachine state) throws IOException {
     var role = (NodeConfiguration.MasterConfig) node.role();
     var settings =
         new ConsensusProvider.Settings(
@@ -86,7 +91,7 @@ final class MasterProcess implements AutoCloseable {
     var consensus = ServiceLoader.load(ConsensusProvider.class).findFirst().orElseThrow();
     var credentials = NodeCredentials.load(node.certificates());
     try (var loop = new SerialEventLoop("seed", MasterProcess::abort);
-        var log = consensus.open(loop, credentials, settings, new MasterStateMachine(state))) {
+        var log = consensus.open(loop, credentials, settings, state)) {
       while (!CompletableFuture.supplyAsync(() -> log.leaderTerm() > 0, loop).join()) {
         LockSupport.parkNanos(POLL.toNanos());
       }

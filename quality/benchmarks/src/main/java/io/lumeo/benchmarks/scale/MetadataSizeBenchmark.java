@@ -22,10 +22,6 @@ record MetadataSizeBenchmark(Path root, Path scratch) {
         metadata -> metadata.addVolumes(count, 1).addSnapshots(count));
   }
 
-  List<BenchmarkResult> files(int count) throws IOException, InterruptedException {
-    return measure("%,d files".formatted(count), metadata -> metadata.addFiles(count, 4096));
-  }
-
   List<BenchmarkResult> extents(int count) throws IOException, InterruptedException {
     return measure("%,d extents".formatted(count), metadata -> metadata.addWrittenExtents(count));
   }

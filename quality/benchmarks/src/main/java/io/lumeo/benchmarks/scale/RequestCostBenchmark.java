@@ -14,7 +14,6 @@ import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.ReplicatedLog;
-import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.testing.SimulatedClock;
 import io.lumeo.testing.SimulatedEventLoop;
 import io.lumeo.testing.SimulatedNetwork;
@@ -126,18 +125,7 @@ final class RequestCostBenchmark {
         it -> it.addAndDelete(uuid -> SyntheticMetadata.create(uuid, SLOTS)));
     requests.put(
         "create and delete a snapshot", it -> it.addAndDelete(SyntheticMetadata::snapshot));
-    requests.put("look up a file", it -> new ClusterFileRequest.Head(it.anyPath()));
-    requests.put(
-        "list 100 files",
-        it ->
-            new ClusterFileRequest.ListFiles(
-                new FileListingQuery(FileListingQuery.Scope.CURRENT, "", "", it.anyPath(), 0, 100),
-                false));
-    requests.put(
-        "commit a file",
-        it ->
-            new ClusterFileRequest.ApplyChange(
-                ++it.lastId, SyntheticMetadata.put(it.anyPath() + "-" + it.lastId, null)));
+
     requests.put("get the cluster's status", _ -> new ClusterAdminRequest.GetStatus(false));
     requests.put("get the file totals", _ -> new ClusterFileRequest.GetTotals());
     return requests;
@@ -167,9 +155,5 @@ final class RequestCostBenchmark {
 
   private String anyVolume() {
     return SyntheticMetadata.volume(random.nextInt(volumes));
-  }
-
-  private String anyPath() {
-    return SyntheticMetadata.path(random.nextInt(FILES_PER_VOLUME * volumes));
   }
 }

@@ -4,6 +4,8 @@ import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ClusterMetadataCommandResult;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.MetadataLimits;
+import io.lumeo.cluster.metadata.kv.KeyValueStore;
+import io.lumeo.cluster.metadata.kv.MemoryKeyValueStore;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.NodeMode;
@@ -17,10 +19,12 @@ import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Collections;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /// Builds a master's state by applying the commands that a cluster would commit. The state may
@@ -29,10 +33,18 @@ final class SyntheticMetadata {
   private static final ExtentGeometry GEOMETRY = ExtentGeometry.STANDARD;
   private static final MetadataLimits NO_LIMITS =
       new MetadataLimits(Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE);
-  private static final String ETAG = "0123456789abcdef".repeat(2);
 
-  private final ClusterState state = new ClusterState(GEOMETRY, NO_LIMITS);
+  private final ClusterState state;
   private final Instant now = Instant.now();
+
+  SyntheticMetadata() {
+    this(new MemoryKeyValueStore());
+  }
+
+  SyntheticMetadata(KeyValueStore store) {
+    state = new ClusterState(GEOMETRY, NO_LIMITS, store);
+    apply(new ClusterMetadataCommand.LiftFileLimit());
+  }
 
   ClusterState state() {
     return state;
@@ -89,7 +101,7 @@ final class SyntheticMetadata {
   /// Adds files of one span each, in sealed segments.
   SyntheticMetadata addFiles(int count, int sizeBytes) {
     int strideBytes = sizeBytes + FileSpan.headerBytes(GEOMETRY);
-    var checksums = Collections.nCopies(Math.ceilDiv(sizeBytes, FileSpan.chunkBytes(GEOMETRY)), -1);
+    int chunks = Math.ceilDiv(sizeBytes, FileSpan.chunkBytes(GEOMETRY));
     for (int number = 0; number < count; ) {
       long segment =
           change(new ClusterFileChange.CreateSegment(DirectoryStorageRule.DEFAULT.redundancy()));
@@ -97,6 +109,7 @@ final class SyntheticMetadata {
       for (int offset = 0;
           offset + strideBytes <= GEOMETRY.extentBytes() && number < count;
           offset += strideBytes) {
+        var checksums = Collections.nCopies(chunks, ThreadLocalRandom.current().nextInt());
         var span = new FileSpan(segment, offset, sizeBytes, checksums);
         change(put(path(number++), new ClusterFileChange.WrittenSpan(span, epoch)));
       }
@@ -136,7 +149,9 @@ final class SyntheticMetadata {
   }
 
   static ClusterFileChange put(String path, ClusterFileChange.@Nullable WrittenSpan span) {
-    var content = new ClusterFileChange.UploadContent(0, 0, span, ETAG);
+    var digest = new byte[16]; // random, so that it compresses no better than a real one
+    ThreadLocalRandom.current().nextBytes(digest);
+    var content = new ClusterFileChange.UploadContent(0, 0, span, HexFormat.of().formatHex(digest));
     return new ClusterFileChange.Put(path, content, new TreeMap<>(), FilePrecondition.NONE);
   }
 

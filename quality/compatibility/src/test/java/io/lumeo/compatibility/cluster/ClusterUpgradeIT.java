@@ -100,12 +100,7 @@ class ClusterUpgradeIT {
   /// switched, and the new build runs the upgrade.
   @Test
   void lastReleaseIsUpgradedUnderLoad() throws Exception {
-    var release =
-        program(RepositoryPaths.root().resolve("quality/rig/build-release").toString())
-            .run(RELEASE_COMMIT)
-            .expectSuccess()
-            .stdout()
-            .strip();
+    var release = buildRelease();
     var installed = Files.createSymbolicLink(directory.resolve("lumeo"), Path.of(release));
     try (var up = start(installed.toString())) {
       try (var client = clientOfAVolume(up, release)) {
@@ -137,6 +132,15 @@ class ClusterUpgradeIT {
   void documentedExamplesWork() throws IOException, InterruptedException {
     var page = RepositoryPaths.path(Path.of("docs/how-to", EveryCommandInTheDocsIT.UPGRADE));
     new DocPageRunner(directory).run(ExecutableDocPage.read(page));
+  }
+
+  /// Returns the launcher of the last release.
+  static String buildRelease() {
+    return program(RepositoryPaths.root().resolve("quality/rig/build-release").toString())
+        .run(RELEASE_COMMIT)
+        .expectSuccess()
+        .stdout()
+        .strip();
   }
 
   /// Verifies all data, and then writes more.

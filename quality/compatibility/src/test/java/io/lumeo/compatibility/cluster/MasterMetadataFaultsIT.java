@@ -1,0 +1,329 @@
+package io.lumeo.compatibility.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.cluster.files.ClusterFileStore;
+import io.lumeo.cluster.network.ConsensusProvider;
+import io.lumeo.cluster.network.NodeRestClient;
+import io.lumeo.cluster.node.ClusterAdminDirectory;
+import io.lumeo.cluster.node.LocalCluster;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
+import io.lumeo.cluster.protocol.files.FileListingQuery;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
+import io.lumeo.common.DurableFiles;
+import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.Nightly;
+import io.lumeo.testing.TestTimeouts;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.FutureTask;
+import java.util.stream.StreamSupport;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Crashes, full disks and damage that affect the file metadata of three real masters. Afterwards
+/// each master must list every acknowledged file. Named pipes stop a master at the point of a
+/// crash. Needs root.
+@Nightly
+@Tag("consensus")
+@Tag("metadata")
+@Tag("node")
+class MasterMetadataFaultsIT {
+  private static final List<String> MASTERS = List.of("master-1", "master-2", "master-3");
+  private static final ClusterFileRequest.ListFiles LIST =
+      new ClusterFileRequest.ListFiles(
+          FileListingQuery.of(FileListingQuery.Scope.CURRENT, "", ""), true);
+
+  private final Map<String, List<String>> prefixes = new ConcurrentHashMap<>();
+  private final Map<String, FileVersion> acknowledged = new TreeMap<>();
+  private final List<Path> mounts = new ArrayList<>();
+  private int nextFile;
+  private LocalCluster layout;
+  private ProcessCluster cluster;
+
+  @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+  Path directory;
+
+  @BeforeEach
+  void create() throws IOException {
+    layout =
+        LocalCluster.create(
+            new ClusterAdminDirectory(directory.resolve("c")),
+            new LocalCluster.ClusterTopology(3, 1, 0, LocalCluster.randomLoopback()));
+    cluster = new ProcessCluster(layout, node -> prefixes.getOrDefault(node, List.of()), directory);
+  }
+
+  @AfterEach
+  void close() {
+    cluster.close();
+    mounts.forEach(mount -> run("umount", mount));
+  }
+
+  @Test
+  void leaderIsKilledDuringACheckpoint() throws IOException {
+    startWithFiles();
+    var leader = cluster.leader();
+    addFiles();
+    var draft = snapshots(leader).resolve("draft");
+    run("mkfifo", draft);
+
+    // The master blocks when it reopens the image, after it has renamed the checkpoint.
+    try (var _ = ExternalTool.named("cat").start(draft)) {
+      Thread.startVirtualThread(new FutureTask<>(() -> takeSnapshot(leader)));
+      await().until(() -> find(snapshots(leader), "checkpoint.[0-9]*").size() == 2);
+      cluster.kill(leader);
+    }
+    addFiles();
+    cluster.start(leader);
+
+    awaitLog(leader, "discarding a partly written snapshot");
+    assertNothingLost();
+  }
+
+  /// The leader forgets the new member too, which must therefore ask again.
+  @Test
+  void allAreKilledDuringTheInstallationOfACheckpoint() throws IOException {
+    startWithFiles();
+    var joining = MASTERS.getLast();
+    var staging = snapshots(joining).resolveSibling("tmp");
+    cluster.kill(joining);
+    DurableFiles.deleteRecursively(raft(joining));
+    Files.delete(raft(joining).resolveSibling("raft.seal"));
+    var images = new HashMap<Path, Path>();
+    for (var master : MASTERS.subList(0, 2)) {
+      var image = find(snapshots(master), "snapshot.*_*[0-9]").getFirst();
+      images.put(image, Files.move(image, directory.resolve(master + ".image")));
+      run("mkfifo", image); // the last file of a transfer
+    }
+
+    cluster.start(joining);
+    await().ignoreExceptions().until(() -> !tables(find(staging, "*").getFirst()).isEmpty());
+    cluster.kill(MASTERS);
+    for (var image : images.entrySet()) {
+      DurableFiles.rename(image.getValue(), image.getKey());
+    }
+    MASTERS.forEach(cluster::start);
+
+    awaitLog(
+        joining,
+        "discarding a partly received snapshot",
+        "installed the snapshot",
+        "joined the Raft group");
+    assertThat(cluster.process(joining).output()).doesNotContain("damaged");
+    assertThat(staging).doesNotExist();
+    assertNothingLost();
+  }
+
+  @Test
+  void metadataDiskFillsUp() throws IOException {
+    for (var master : MASTERS) {
+      var initial = Files.move(raft(master), directory.resolve(master + ".initial"));
+      run("mount", "-t", "tmpfs", "-o", "size=1g", "tmpfs", Files.createDirectory(raft(master)));
+      mounts.add(raft(master));
+      run("cp", "-aT", initial, raft(master));
+    }
+    startWithFiles();
+    addFiles();
+
+    mounts.forEach(mount -> run("mount", "-o", "remount,size=16m", mount));
+    await()
+        .pollInterval(Duration.ofSeconds(1))
+        .untilAsserted(
+            () -> assertThatThrownBy(() -> addFiles(1)).hasMessageContaining("is nearly full"));
+    var leader = cluster.leader();
+    assertThatThrownBy(() -> Files.write(raft(leader).resolve("ballast"), new byte[16 << 20]))
+        .hasMessageContaining("No space");
+    assertThatThrownBy(() -> takeSnapshot(leader)).isInstanceOf(IOException.class);
+    awaitLog(leader, "cannot write a snapshot");
+    for (var path : List.copyOf(acknowledged.keySet()).subList(0, 2)) {
+      callLeader(
+          new ClusterFileRequest.ApplyChange(
+              path.hashCode(), new ClusterFileChange.Delete(path, FilePrecondition.NONE)));
+      acknowledged.remove(path);
+    }
+
+    assertThat(cluster.process(leader).awaitEnd()).isNotZero();
+    awaitLog(leader, "is full; free or add space");
+    cluster.kill(leader);
+    mounts.forEach(mount -> run("mount", "-o", "remount,size=1g", mount));
+    cluster.start(leader);
+    assertNothingLost();
+  }
+
+  @Test
+  void tableFileOfTheLeaderIsDamaged() throws IOException {
+    startWithFiles();
+    var leader = cluster.leader();
+    var table = tables(snapshots(leader)).getFirst();
+    try (var file = new RandomAccessFile(table.toFile(), "rw")) {
+      file.writeLong(0);
+    }
+
+    assertThatThrownBy(() -> list(leader)).isInstanceOf(ClusterException.class);
+    assertThat(cluster.process(leader).awaitEnd()).isNotZero();
+    awaitLog(leader, "the file metadata is damaged", String.valueOf(table.getFileName()));
+    cluster.kill(leader);
+    addFiles();
+    cluster.start(leader);
+
+    awaitLog(
+        leader, "is rejoining the Raft group", "installed the snapshot", "joined the Raft group");
+    assertNothingLost();
+  }
+
+  /// Each master is killed once it has begun to migrate, and all are killed while their versions
+  /// differ.
+  @Test
+  void upgradeFromTheLastReleaseIsInterrupted() throws IOException {
+    var release = List.of("sh", "-c", "shift; exec \"$0\" \"$@\"", ClusterUpgradeIT.buildRelease());
+    layout.nodes().forEach(node -> prefixes.put(node.id(), release));
+    startWithFiles();
+
+    for (var master : MASTERS) {
+      var database = snapshots(master).resolveSibling(ConsensusProvider.WORK_DIRECTORY);
+      assertThat(cluster.stop(master)).isZero();
+      assertThat(database).doesNotExist();
+      prefixes.remove(master);
+      cluster.start(master);
+      cluster.process(master).await(() -> Files.exists(database));
+      cluster.kill(master);
+      addFiles();
+      cluster.start(master);
+      assertNothingLost();
+      if (master.equals("master-2")) {
+        cluster.kill(MASTERS);
+        MASTERS.forEach(cluster::start);
+        assertNothingLost();
+      }
+    }
+
+    for (var master : MASTERS) {
+      takeSnapshot(master);
+      assertThat(tables(snapshots(master))).isNotEmpty();
+    }
+    cluster.kill(MASTERS);
+    MASTERS.forEach(cluster::start);
+    assertNothingLost();
+  }
+
+  /// Leaves each master with one snapshot, which has all files.
+  private void startWithFiles() throws IOException {
+    layout.nodes().forEach(node -> cluster.start(node.id()));
+    cluster.awaitReady();
+    var rule =
+        new DirectoryStorageRule(
+            "", Duration.ZERO, Duration.ofDays(1), new RedundancyPolicy(1, null));
+    callLeader(new ClusterFileRequest.ApplyChange(1, new ClusterFileChange.SetRule(rule)));
+    assertNothingLost();
+    for (var master : MASTERS) {
+      takeSnapshot(master);
+    }
+  }
+
+  /// An upload that fails during an election is repeated with the same path.
+  private void addFiles() {
+    await()
+        .pollInSameThread()
+        .ignoreExceptionsInstanceOf(IOException.class)
+        .untilAsserted(() -> addFiles(10));
+  }
+
+  private void addFiles(int count) throws IOException {
+    try (var files = ClusterFileStore.open(cluster.admin())) {
+      for (int i = 0; i < count; i++) {
+        var path = "bucket/" + nextFile;
+        acknowledged.put(
+            path, files.put(path, new ByteArrayInputStream(path.getBytes(StandardCharsets.UTF_8))));
+        nextFile++;
+      }
+    }
+  }
+
+  private void assertNothingLost() throws IOException {
+    cluster.awaitReady();
+    addFiles();
+    for (var master : MASTERS) {
+      await()
+          .ignoreExceptionsInstanceOf(ClusterException.class)
+          .untilAsserted(() ->
+              assertThat(list(master))
+                  .extracting(FileVersion::id)
+                  .isEqualTo(acknowledged.values().stream().map(FileVersion::id).toList()));
+    }
+    try (var files = ClusterFileStore.open(cluster.admin())) {
+      for (var file : acknowledged.values()) {
+        try (var content = files.read(file, 0, file.sizeBytes())) {
+          assertThat(content).hasContent(file.path());
+        }
+      }
+    }
+    cluster.assertAllRun();
+  }
+
+  private List<FileVersion> list(String master) throws IOException {
+    return cluster.admin().call(layout.node(master).endpoint(), LIST, TestTimeouts.HANG).files();
+  }
+
+  private void callLeader(ClusterRequest<?> request) throws IOException {
+    cluster.admin().call(request, Duration.ofSeconds(15), TestTimeouts.HANG);
+  }
+
+  private Map<?, ?> takeSnapshot(String master) throws IOException {
+    return new NodeRestClient(
+            cluster.admin().credentials(),
+            PeerIdentity.Role.MASTER,
+            layout.node(master).endpoint(),
+            TestTimeouts.HANG)
+        .post("/api/v1/raft/compact");
+  }
+
+  private void awaitLog(String master, String... phrases) {
+    await().untilAsserted(() -> assertThat(cluster.process(master).output()).contains(phrases));
+  }
+
+  private Path raft(String master) {
+    return layout.node(master).dataDirectory().resolve("raft");
+  }
+
+  private Path snapshots(String master) throws IOException {
+    return raft(master).resolveSibling("metadata").toRealPath();
+  }
+
+  private static List<Path> tables(Path snapshots) throws IOException {
+    return find(find(snapshots, "checkpoint.*").getFirst(), "*.sst");
+  }
+
+  private static List<Path> find(Path directory, String glob) throws IOException {
+    try (var files = Files.newDirectoryStream(directory, glob)) {
+      return StreamSupport.stream(files.spliterator(), false).sorted().toList();
+    }
+  }
+
+  private static void run(String program, Object... arguments) {
+    ExternalTool.named(program).run(arguments).expectSuccess();
+  }
+}
