@@ -73,7 +73,7 @@ final class RaftLogSizeLimiter {
 
   /// Like `admit`, but fails instead of measuring the files, and so never waits for the disk.
   boolean admitWithoutBlocking(byte[] command) {
-    long bytes = command.length + OVERHEAD_BYTES;
+    long bytes = (long) command.length + OVERHEAD_BYTES;
     if (mustMeasure(bytes)) {
       return false;
     }

@@ -93,6 +93,10 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
           "discarding a partly written snapshot; its entries are still in the Raft log");
     }
     loadLatest();
+    var latest = getLatestSnapshot();
+    if (latest != null) {
+      ObsoleteLogCleaner.clean(storage, latest.getIndex());
+    }
   }
 
   Path snapshotDirectory() {
@@ -190,7 +194,8 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
 
   /// The directory of the latest snapshot's checkpoint, if it has one.
   Optional<Path> latestCheckpoint() {
-    return getLatestSnapshot() instanceof SnapshotInfo latest && latest.getFiles().size() > 1
+    var latest = getLatestSnapshot();
+    return latest != null && latest.getFiles().size() > 1
         ? Optional.of(RaftSnapshotStorage.checkpointOf(latest.getFiles().getLast().getPath()))
         : Optional.empty();
   }

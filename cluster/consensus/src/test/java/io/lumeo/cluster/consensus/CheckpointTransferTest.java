@@ -43,7 +43,8 @@ class CheckpointTransferTest {
       leader.state().table = table;
       group.commit("first", SMALL);
       group.callLeader(log -> ((ConsensusProvider.Log) log).compact());
-      var joining = group.start("b");
+      // Ratis shuts down if it starts an election before it has learned of its membership.
+      var joining = group.start("b", TestTimeouts.HANG);
       var ratis = division(joining);
 
       // Ratis pauses the state machine under this monitor before it installs the last chunk.
@@ -65,6 +66,7 @@ class CheckpointTransferTest {
       assertThat(joining.state().loads).isOne();
       await().atMost(TestTimeouts.HANG).until(() -> joining.state().verifications.get() > 0);
       group.callLeader(log -> ((ConsensusProvider.Log) log).compact());
+      group.stop("b"); // as the leader, it would wait its long timeout to transfer leadership
     }
   }
 

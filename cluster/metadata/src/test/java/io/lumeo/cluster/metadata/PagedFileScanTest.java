@@ -65,12 +65,12 @@ class PagedFileScanTest {
     long last = putInNewSegment("b/last");
     long other = putInNewSegment("c/other");
 
-    setReplicas(4);
-    assertTrue(state.files().hasPendingScans());
     setReplicas(2);
+    assertTrue(state.files().hasPendingScans());
+    setReplicas(1);
     finishScans();
 
-    assertEquals(List.of(2, 2, 3), List.of(replicas(first), replicas(last), replicas(other)));
+    assertEquals(List.of(1, 1, 3), List.of(replicas(first), replicas(last), replicas(other)));
   }
 
   @Test

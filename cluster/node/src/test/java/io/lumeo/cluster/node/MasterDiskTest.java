@@ -1,13 +1,12 @@
 package io.lumeo.cluster.node;
 
-import io.lumeo.cluster.master.MasterSettings;
-import io.lumeo.cluster.master.server.Master;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.cluster.master.MasterSettings;
 import io.lumeo.cluster.master.MasterStateMachine;
+import io.lumeo.cluster.master.server.Master;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ClusterMetadataCommandCodec;
 import io.lumeo.cluster.metadata.ClusterMetadataCommandResult;
@@ -27,7 +26,6 @@ import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.MasterRequest;
-import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.ReplicatedLog;
@@ -35,11 +33,11 @@ import io.lumeo.cluster.protocol.VolumeLease;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
-import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.testing.TestTimeouts;
 import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -206,8 +204,11 @@ class MasterDiskTest {
         Proxy.newProxyInstance(
             type.getClassLoader(),
             new Class<?>[] {type},
-            (_, method, arguments) -> {
+            (proxy, method, arguments) -> {
               stallIfSelected(method.getName());
+              if (method.isDefault() && type == KeyValueStore.Snapshot.class) {
+                return InvocationHandler.invokeDefault(proxy, method, arguments);
+              }
               return switch (method.getName()) {
                 case "isNearlyFull" -> isNearlyFull;
                 case "snapshot" -> withFaults(KeyValueStore.Snapshot.class, store.snapshot());
@@ -244,24 +245,16 @@ class MasterDiskTest {
     }
   }
 
-  /// The datanode is down for maintenance, so the leader does not wait for it.
   private static VolumeLease attachVolume(ClusterState state) {
     var uuid = new UUID(1, 1).toString();
-    var disk = new DatanodeStatus.DiskStatus("disk", false, 1L << 40, 0, null);
+
     List.of(
-            new ClusterMetadataCommand.ReportDatanode(
-                new DatanodeStatus(
-                    "d", "127.0.0.1:1", "host", "zone", 1, 1, 0, List.of(disk), null),
-                0,
-                List.of()),
             new ClusterMetadataCommand.ChangeVolumes(
                 uuid,
                 new ClusterVolumeChange.Create(
                     uuid, "v", 1 << 20, ClusterVolumeChange.Options.thin(1), new TreeSet<>()),
                 Instant.EPOCH),
-            new ClusterMetadataCommand.GrantLease(uuid, GATEWAY.node(), GATEWAY.address(), 1, 1),
-            new ClusterMetadataCommand.SetMode("d", NodeMode.MAINTENANCE),
-            new ClusterMetadataCommand.SetLiveness("d", false))
+            new ClusterMetadataCommand.GrantLease(uuid, GATEWAY.node(), GATEWAY.address(), 1, 1))
         .forEach(command ->
             assertThat(state.apply(command))
                 .isInstanceOf(ClusterMetadataCommandResult.Applied.class));

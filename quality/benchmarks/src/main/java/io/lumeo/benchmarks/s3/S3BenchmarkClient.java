@@ -67,6 +67,8 @@ public final class S3BenchmarkClient implements Closeable {
     call("PUT", BUCKET + "/" + name, "", content);
   }
 
+  /// Downloads an object.
+  ///
   /// @throws IOException if the object differs from the expected content
   public void get(String name, ByteBuffer expected) throws IOException {
     call("GET", BUCKET + "/" + name, "", EMPTY);

@@ -3,6 +3,7 @@ package io.lumeo.benchmarks.scale;
 import io.lumeo.cluster.metadata.kv.KeyValueStore;
 import io.lumeo.cluster.node.rocksdb.RocksDbStore;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
@@ -11,8 +12,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// Writes the rows of new files straight into table files, on a second thread and without
-/// compaction. The keys of each table must ascend. Reads find nothing, which is the right answer
-/// while only new paths are added.
+/// compaction. The keys of each table must ascend. Reads find only the last row of a table, which
+/// suffices while only new paths are added.
 final class BulkLoadingStore implements KeyValueStore {
   private static final int BATCH_BYTES = 128 << 20;
 
@@ -21,6 +22,7 @@ final class BulkLoadingStore implements KeyValueStore {
   /// By table, which is the first byte of a key.
   private final Map<Byte, ByteBuffer> batches = new HashMap<>();
 
+  private final Map<Byte, Row> lastRows = new HashMap<>();
   private CompletableFuture<Void> writing = CompletableFuture.allOf();
 
   BulkLoadingStore(RocksDbStore target) {
@@ -36,6 +38,7 @@ final class BulkLoadingStore implements KeyValueStore {
       put(key, value);
     } else {
       batch.putInt(key.length).put(key).putInt(value.length).put(value);
+      lastRows.put(key[0], new Row(key, value));
     }
   }
 
@@ -48,7 +51,8 @@ final class BulkLoadingStore implements KeyValueStore {
 
   @Override
   public byte @Nullable [] get(byte[] key) {
-    return null;
+    var last = lastRows.get(key[0]);
+    return last != null && Arrays.equals(last.key(), key) ? last.value() : null;
   }
 
   @Override

@@ -58,16 +58,11 @@ final class FileScaleCluster implements AutoCloseable {
     admin = ClusterAdminClient.open(layout.directory().credentials());
   }
 
-  /// Stores files whose data is on datanodes that do not exist, and returns the size of their
-  /// metadata.
+  /// Stores files whose data was never written, and returns the size of their metadata.
   long seed(int files) throws IOException {
     try (var store = new RocksDbStore(directory.resolve("seed"), MasterProcess::abort)) {
       var loader = new BulkLoadingStore(store);
-      var metadata = new SyntheticMetadata(loader);
-      for (int number = 101; number <= 103; number++) {
-        metadata.addDatanode(SyntheticMetadata.datanode(number, "127.0.0.1:" + number, 1));
-      }
-      var state = metadata.addFiles(files, FILE_BYTES).stopDatanodes().state();
+      var state = new SyntheticMetadata(loader).addFiles(files, FILE_BYTES).state();
       loader.flush();
       MasterProcess.seed(
           layout.node(MASTER), new RocksDbStateMachine(new MasterStateMachine(state), store));
