@@ -8,6 +8,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.EventLoop;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -623,8 +624,12 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
 
   private final class RaftEventHandler implements RatisStateMachineAdapter.RaftEventListener {
     @Override
-    public void onCommitted(TermIndex entry) throws IOException {
-      commitIndex.advance(entry);
+    public void onCommitted(TermIndex entry) {
+      try {
+        commitIndex.advance(entry);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e); // after a checked one, Ratis would skip the entry
+      }
     }
 
     @Override

@@ -42,7 +42,7 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
     void onApplied(ClientId client, long callId, Object result, int sizeBytes);
 
     /// Called on the apply thread before an entry is applied.
-    void onCommitted(TermIndex entry) throws IOException;
+    void onCommitted(TermIndex entry);
 
     /// Called when an entry without a command is committed, even if earlier ones wait for the disk.
     void onEmptyEntryCommitted(ClientId client, long callId);
