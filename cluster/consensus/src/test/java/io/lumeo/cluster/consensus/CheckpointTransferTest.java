@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.network.ConsensusProvider;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
@@ -13,7 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import org.apache.ratis.server.RaftServer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -49,16 +48,16 @@ class CheckpointTransferTest {
 
       // Ratis pauses the state machine under this monitor before it installs the last chunk.
       var machine = ratis.getStateMachine();
-      CompletableFuture<Ack> added;
+      var members = group.members("a", "b");
+      var added = new FutureTask<>(() -> group.callLeader(log -> log.reconfigure(members)));
       synchronized (machine) {
-        added = leader.ask(log -> log.reconfigure(group.members("a", "b")));
+        Thread.ofPlatform().daemon().start(added);
         await().atMost(TestTimeouts.HANG).until(() -> leader.state().verifications.get() > 0);
         assertThatThrownBy(() -> leader.ask(_ -> leader.log().compact()).join())
             .hasMessageContaining("is copying the latest snapshot");
         overflowLog(group);
       }
-      added.exceptionally(_ -> Ack.OK).join(); // an election may hide the result
-      group.callLeader(log -> log.reconfigure(group.members("a", "b")));
+      added.get();
       group.commit("joined", SMALL);
 
       assertThat(group.awaitConvergence("joined")).startsWith("first");
