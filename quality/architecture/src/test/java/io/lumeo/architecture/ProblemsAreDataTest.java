@@ -47,6 +47,7 @@ class ProblemsAreDataTest {
             "DirectoryObjectStore",
             "NodeSupervisor",
             // So does dd.
+            "RocksDbStore", // RocksDB reports no errno
             "DeviceChecksumReader",
             // The message of an outbox entry is an ID.
             "AlertEngine");

@@ -11,6 +11,7 @@ import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -74,6 +75,22 @@ class LinearizableReadsTest {
     cluster.await(atLeader(cluster));
 
     assertThat(cluster.log.confirmations()).isEqualTo(before + 1);
+  }
+
+  @SeededTest(seeds = 1, nightly = 100)
+  void stalledLogDoesNotDelayAReadWhoseProbesTimedOut(Random random) throws IOException {
+    var cluster = masters(random, 3);
+    cluster.log.stallConfirmations();
+    var probed = new HashSet<String>();
+    cluster.intercept((from, to, request, service) ->
+        request instanceof ClusterAdminRequest.GetLeader && probed.add(to)
+            ? new CompletableFuture<>()
+            : service.handle(from, request));
+
+    var read = atLeader(cluster);
+    cluster.run(Duration.ofSeconds(1));
+
+    assertThat(read).isCompleted();
   }
 
   /// As behind a firewall that lets only Raft through.

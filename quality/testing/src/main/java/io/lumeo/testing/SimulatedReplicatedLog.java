@@ -49,6 +49,7 @@ public final class SimulatedReplicatedLog {
   private long electionNanos;
   private double faultRate;
   private int confirmations;
+  private boolean confirmationsStalled;
 
   /// A group of these members, none of which runs yet.
   public SimulatedReplicatedLog(
@@ -97,6 +98,12 @@ public final class SimulatedReplicatedLog {
   /// entry.
   public int confirmations() {
     return confirmations;
+  }
+
+  /// Lets no later [ReplicatedLog#confirmLeadership] call complete, as if the leader's disk had
+  /// stalled.
+  public void stallConfirmations() {
+    confirmationsStalled = true;
   }
 
   /// Discards all committed and saved state, as if every master's directory were emptied. The
@@ -234,7 +241,7 @@ public final class SimulatedReplicatedLog {
     @Override
     public CompletableFuture<Ack> confirmLeadership() {
       confirmations++;
-      return submit(null).thenApply(_ -> Ack.OK);
+      return confirmationsStalled ? new CompletableFuture<>() : submit(null).thenApply(_ -> Ack.OK);
     }
 
     @Override

@@ -100,6 +100,7 @@ public final class ClusterNodeCommand implements Callable<Integer> {
   private static void die(Throwable failure) {
     try {
       LOG.log(Level.ERROR, "fatal: " + failure.getMessage(), failure);
+      ClusterNodeLog.current().ifPresent(ClusterNodeLog::drain);
     } finally {
       Runtime.getRuntime().halt(ExitCode.UNEXPECTED.code());
     }

@@ -11,11 +11,13 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -31,10 +33,15 @@ public final class ClusterNodeLog implements Closeable {
   private static final AtomicReference<Optional<ClusterNodeLog>> CURRENT =
       new AtomicReference<>(Optional.empty());
 
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
+
   private final @Nullable Path file;
+  private final AsyncLogWriter consoleWriter =
+      writer(bytes -> System.err.write(bytes, 0, bytes.length));
+  private final AsyncLogWriter fileWriter = writer(this::append);
 
   /// A stream and not a channel, which one interrupted thread would close for all.
-  private OutputStream out = OutputStream.nullOutputStream();
+  private volatile OutputStream out = OutputStream.nullOutputStream();
 
   private ClusterNodeLog(@Nullable Path file) {
     this.file = file;
@@ -73,14 +80,15 @@ public final class ClusterNodeLog implements Closeable {
           .lines()
           .forEach(line -> text.append("    ").append(safe(line.strip())).append('\n'));
     }
-    var bytes = text.toString().getBytes(StandardCharsets.UTF_8);
-    System.err.write(bytes, 0, bytes.length);
-    append(bytes);
+    consoleWriter.write(text.toString());
+    if (file != null) {
+      fileWriter.write(text.toString());
+    }
   }
 
   /// Adds a line to the file that standard error gets in another way.
   void toFile(String level, String message) {
-    append(line(Instant.now(), level, message).getBytes(StandardCharsets.UTF_8));
+    fileWriter.write(line(Instant.now(), level, message));
   }
 
   /// Switches to a new file if the old one was renamed. Lines go to the old file until the new one
@@ -93,10 +101,30 @@ public final class ClusterNodeLog implements Closeable {
     }
   }
 
+  /// Writes the queued lines before the process ends, and accepts no more.
+  void drain() {
+    consoleWriter.close();
+    fileWriter.close();
+  }
+
+  /// Takes no lock, which a stalled write would hold.
   @Override
-  public synchronized void close() throws IOException {
+  public void close() throws IOException {
     CURRENT.set(Optional.empty());
+    drain();
     out.close();
+  }
+
+  private static AsyncLogWriter writer(Consumer<byte[]> destination) {
+    return new AsyncLogWriter(
+        text -> destination.accept(text.getBytes(StandardCharsets.UTF_8)),
+        count ->
+            line(
+                Instant.now(),
+                "warning",
+                "ClusterNodeLog: dropped %d records because the log was too slow; check its disk"
+                    .formatted(count)),
+        CLOSE_TIMEOUT);
   }
 
   private synchronized void open() throws IOException {

@@ -15,6 +15,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
@@ -22,11 +23,18 @@ import java.util.function.Consumer;
 /// The thread that applies the log and takes and loads snapshots, in order. It waits for the disk,
 /// so that the event loop need not. It holds no lock of Ratis, and so may run the loop's tasks.
 final class ApplyThread implements LoopCaller, AutoCloseable {
+  /// Bounds the heap that waiting entries use, however long the log is.
+  static final int MAX_QUEUED_BYTES = 16 << 20;
+
+  /// Roughly the size of Ratis's objects for one entry.
+  private static final int ENTRY_OVERHEAD_BYTES = 2048;
+
   private static final long RECHECK_MILLIS = 100;
 
   private final Executor loop;
   private final Consumer<Throwable> onFailure;
   private final ExecutorService executor;
+  private final Semaphore queueBytes = new Semaphore(MAX_QUEUED_BYTES);
   private volatile boolean stopped;
   private volatile long loopTimeoutNanos = Long.MAX_VALUE;
 
@@ -46,6 +54,13 @@ final class ApplyThread implements LoopCaller, AutoCloseable {
       result.completeExceptionally(stoppedError());
     }
     return result;
+  }
+
+  /// Submits the task for a log entry, and blocks while the queue is full. Not for the loop.
+  <T> CompletableFuture<T> submitEntry(int sizeBytes, ReplicatedLog.StateTask<T> task) {
+    int bytes = sizeBytes + ENTRY_OVERHEAD_BYTES;
+    queueBytes.acquireUninterruptibly(bytes);
+    return submit(task).whenComplete((_, _) -> queueBytes.release(bytes));
   }
 
   /// Runs a task after all earlier ones, and waits for it.

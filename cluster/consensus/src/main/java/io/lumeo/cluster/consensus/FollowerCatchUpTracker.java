@@ -28,22 +28,22 @@ final class FollowerCatchUpTracker {
 
   private final long retainedEntries;
   private final LongSupplier nanoClock;
-  private final Runnable onStarted;
+
   private final Map<Follower, Long> startedNanos = new HashMap<>();
 
   /// @param retainedEntries how many entries remain in the log after a snapshot
-  /// @param onStarted called when a follower starts to catch up; must not block
-  FollowerCatchUpTracker(long retainedEntries, LongSupplier nanoClock, Runnable onStarted) {
+  FollowerCatchUpTracker(long retainedEntries, LongSupplier nanoClock) {
     this.retainedEntries = retainedEntries;
     this.nanoClock = nanoClock;
-    this.onStarted = onStarted;
   }
 
-  /// A repeated transfer does not extend the timeout.
+  /// A repeated call does not extend the timeout.
   synchronized void onSendingCheckpoint(Follower follower) {
-    if (startedNanos.putIfAbsent(follower, nanoClock.getAsLong()) == null) {
-      onStarted.run();
-    }
+    startedNanos.putIfAbsent(follower, nanoClock.getAsLong());
+  }
+
+  synchronized void onTransferFailed(Follower follower) {
+    startedNanos.remove(follower);
   }
 
   synchronized boolean isAnyCatchingUp() {

@@ -53,8 +53,12 @@ final class RaftLogSizeLimiter {
     this.requestSnapshot = requestSnapshot;
   }
 
-  /// Tries to admit entries on a follower.
+  /// Tries to admit entries on a follower. A joining master cannot request a snapshot, and relies
+  /// on Ratis's periodic ones.
   synchronized boolean admit(List<LogEntryProto> entries) {
+    if (JoiningMemberInterceptor.isJoining(division.get())) {
+      return true;
+    }
     if (!tryReserve(entries.stream().mapToLong(RaftLogSizeLimiter::sizeBytes).sum())) {
       return false;
     }

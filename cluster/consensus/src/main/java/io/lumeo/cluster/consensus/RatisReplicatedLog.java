@@ -7,12 +7,14 @@ import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.EventLoop;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -20,6 +22,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -43,6 +46,7 @@ import org.apache.ratis.protocol.exceptions.ReconfigurationInProgressException;
 import org.apache.ratis.protocol.exceptions.ReconfigurationTimeoutException;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.apache.ratis.util.ExitUtils;
@@ -65,7 +69,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
   private static final Duration COMMIT_INDEX_FLUSH_INTERVAL = Duration.ofSeconds(1);
   private static final Duration ADDRESS_REFRESH_INTERVAL = Duration.ofMillis(500);
 
-  private static final Duration VERIFICATION_INTERVAL = Duration.ofDays(1);
+  private static final Duration VERIFICATION_POLL_INTERVAL = Duration.ofMinutes(10);
 
   static {
     ExitUtils.disableSystemExit(); // otherwise Ratis exits if its port is in use
@@ -79,7 +83,8 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
   private final AtomicLong callIds = new AtomicLong();
   private final ExecutorService handoffExecutor;
   private final ApplyThread applier;
-  private final StateMachine state;
+  private final CheckpointVerifier verifier;
+  private final RaftVoteFile voteFile;
   private final FollowerCatchUpTracker catchUp;
   private final RatisStateMachineAdapter machine;
   private final RaftLogSizeLimiter limiter;
@@ -110,7 +115,10 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
     this.settings = settings;
     self = RaftPeerId.valueOf(credentials.peer().id());
     group = RaftGroupId.valueOf(UUID.fromString(credentials.clusterUuid()));
-    commitIndex = new CommitIndexFile(settings.directory().resolve(credentials.clusterUuid()));
+    var groupDirectory = settings.directory().resolve(credentials.clusterUuid());
+    voteFile = new RaftVoteFile(groupDirectory);
+    voteFile.verify();
+    commitIndex = new CommitIndexFile(groupDirectory);
     handoffExecutor =
         new ThreadPoolExecutor(
             1,
@@ -120,17 +128,16 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
             new LinkedBlockingQueue<>(),
             Thread.ofPlatform().daemon().name(self + "-raft").factory(),
             new ThreadPoolExecutor.DiscardPolicy());
-    this.state = state;
     applier = new ApplyThread(self + "-apply", loop, settings.onFailure());
-    var staging =
-        new SnapshotStagingDirectory(settings.directory().resolve(credentials.clusterUuid()));
+    var staging = new SnapshotStagingDirectory(groupDirectory);
     staging.recover();
     catchUp =
         new FollowerCatchUpTracker(
-            RatisSettings.retainedEntries(settings.maxLogBytes()),
-            System::nanoTime,
-            () -> runOnLoop(this::onSendingCheckpoint));
+            RatisSettings.retainedEntries(settings.maxLogBytes()), System::nanoTime);
     machine = new RatisStateMachineAdapter(applier, state, staging, new RaftEventHandler());
+    verifier =
+        new CheckpointVerifier(
+            groupDirectory, machine::latestCheckpoint, state, InstantSource.system());
     limiter =
         new RaftLogSizeLimiter(
             settings.maxLogBytes(),
@@ -146,7 +153,14 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
                     RaftMembership.toPeers(RaftMembership.readInitial(settings.directory()))))
             .setStateMachine(machine)
             .setProperties(RatisSettings.properties(settings))
-            .setParameters(RatisSettings.parameters(credentials, limiter, catchUp, staging))
+            .setParameters(
+                RatisSettings.parameters(
+                    credentials,
+                    this::division,
+                    limiter,
+                    catchUp,
+                    this::verifyBeforeSending,
+                    staging))
             .setOption(RaftStorage.StartupOption.RECOVER)
             .build();
     division = server.getDivision(group);
@@ -167,6 +181,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
     var log = new RatisReplicatedLog(loop, credentials, settings, state);
     try {
       log.server.start();
+      log.voteFile.reserve();
       log.restoreCommitIndex();
       manifest.recordRunning(
           credentials.clusterUuid()); // on the first start, the files exist only now
@@ -287,6 +302,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
     running = false;
     applier.limitLoopWait(SHUTDOWN_LOOP_TIMEOUT);
     try (commitIndex;
+        var _ = (Closeable) this::repairVoteFile;
         server) {
       transferLeadership();
     } finally {
@@ -295,6 +311,13 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
     }
     if (wasRunning) {
       new RaftDirectoryManifest(settings.directory()).recordShutdown();
+    }
+  }
+
+  private void repairVoteFile() throws IOException {
+    long term = division.getInfo().getCurrentTerm();
+    if (term > 0) { // otherwise Ratis may not have opened its storage
+      voteFile.repair(division.getRaftStorage().getMetadataFile().getMetadata(), term);
     }
   }
 
@@ -346,36 +369,41 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
     }
   }
 
-  private void onSendingCheckpoint() {
+  private CompletableFuture<Long> verifyBeforeSending() {
     LOG.log(
         Level.INFO,
-        "sending a checkpoint to another master; the Raft log grows until it has caught up");
-    verifyCheckpoint(); // the follower would reject a damaged one again and again
+        "verifying and sending a checkpoint to another master; the Raft log grows until it has caught up");
+    return verifyInBackground(verifier::verifyLatest);
   }
 
-  /// Finds damage in files that nobody reads, while the other masters still have intact copies.
   private void scheduleVerification() {
     loop.schedule(
-        VERIFICATION_INTERVAL,
-        () -> {
-          verifyCheckpoint();
-          scheduleVerification();
-        });
+        VERIFICATION_POLL_INTERVAL,
+        () ->
+            loop.onComplete(
+                verifyInBackground(() ->
+                    running && verifier.isDue()
+                        ? verifier.verifyLatest()
+                        : RaftLog.INVALID_LOG_INDEX),
+                _ -> scheduleVerification(),
+                _ -> scheduleVerification()));
   }
 
-  private void verifyCheckpoint() {
-    machine
-        .latestCheckpoint()
-        .ifPresent(checkpoint ->
-            loop.onComplete(
-                loop.runBlocking(() -> {
-                  state.verifyCheckpoint(checkpoint);
-                  return Ack.OK;
-                }),
-                _ -> {},
-                failure ->
-                    LOG.log(
-                        Level.WARNING, "cannot verify the checkpoint: {0}", failure.getMessage())));
+  /// Logs a failure. May be called on any thread, and completes on the loop.
+  private CompletableFuture<Long> verifyInBackground(Callable<Long> verification) {
+    var result = new CompletableFuture<Long>();
+    runOnLoop(() ->
+        loop.onComplete(
+            loop.runBlocking(verification),
+            result::complete,
+            failure -> {
+              LOG.log(
+                  Level.WARNING,
+                  "cannot verify the checkpoint, and will try again: {0}",
+                  failure.getMessage());
+              result.completeExceptionally(failure);
+            }));
+    return result;
   }
 
   private RaftServer.Division division() {
@@ -571,7 +599,10 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
   }
 
   private void snapshotIfDue() {
-    if (running && !catchUp.isAnyCatchingUp() && bytesSinceSnapshot >= settings.maxLogBytes() / 4) {
+    if (running
+        && !catchUp.isAnyCatchingUp()
+        && !JoiningMemberInterceptor.isJoining(division)
+        && bytesSinceSnapshot >= settings.maxLogBytes() / 4) {
       loop.onComplete(
           compact(),
           _ -> {},
@@ -659,7 +690,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
     @Override
     public void onSnapshotInstalled() {
       LOG.log(Level.INFO, "installed the snapshot from the leader");
-      runOnLoop(RatisReplicatedLog.this::verifyCheckpoint);
+      var _ = verifyInBackground(verifier::verifyLatest);
     }
 
     @Override

@@ -10,11 +10,13 @@ import java.security.Security;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.GrpcTlsConfig;
+import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.RaftServerConfigKeys.Log;
 import org.apache.ratis.server.RaftServerConfigKeys.Rpc;
@@ -61,16 +63,21 @@ final class RatisSettings {
   /// Configures mutual TLS that accepts only master certificates.
   static Parameters parameters(
       NodeCredentials credentials,
+      Supplier<RaftServer.Division> division,
       RaftLogSizeLimiter limiter,
       FollowerCatchUpTracker catchUp,
+      CheckpointLogAppender.Verifier verifier,
       SnapshotStagingDirectory staging) {
     var parameters = new Parameters();
     parameters.put(CheckpointLogAppender.TRACKER_PARAMETER, catchUp, FollowerCatchUpTracker.class);
+    parameters.put(
+        CheckpointLogAppender.VERIFIER_PARAMETER, verifier, CheckpointLogAppender.Verifier.class);
     GrpcConfigKeys.Server.setServicesCustomizer(
         parameters,
         (server, _) ->
             server
                 .intercept(new AppendBackpressureInterceptor(limiter))
+                .intercept(new JoiningMemberInterceptor(division))
                 .intercept(new SnapshotReceiveInterceptor(staging))
                 .intercept(new RaftRecipientInterceptor(credentials.peer().id())));
     GrpcConfigKeys.TLS.setConf(

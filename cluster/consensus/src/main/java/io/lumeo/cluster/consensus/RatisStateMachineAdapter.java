@@ -110,28 +110,30 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
     if (data.getLogData().isEmpty()) {
       listener.onEmptyEntryCommitted(ClientId.valueOf(data.getClientId()), data.getCallId());
     }
-    return applier.submit(loop -> {
-      listener.onCommitted(TermIndex.valueOf(entry));
-      var command = data.getLogData();
-      Supplier<Object> rest =
-          command.isEmpty() ? () -> Ack.OK : state.prepare(command.toByteArray(), loop);
-      loop.run(() -> {
-        var result = rest.get();
-        updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
-        listener.onApplied(
-            ClientId.valueOf(data.getClientId()),
-            data.getCallId(),
-            result,
-            entry.getSerializedSize());
-      });
-      return Message.EMPTY;
-    });
+    return applier.submitEntry(
+        entry.getSerializedSize(),
+        loop -> {
+          listener.onCommitted(TermIndex.valueOf(entry));
+          var command = data.getLogData();
+          Supplier<Object> rest =
+              command.isEmpty() ? () -> Ack.OK : state.prepare(command.toByteArray(), loop);
+          loop.run(() -> {
+            var result = rest.get();
+            updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
+            listener.onApplied(
+                ClientId.valueOf(data.getClientId()),
+                data.getCallId(),
+                result,
+                entry.getSerializedSize());
+          });
+          return Message.EMPTY;
+        });
   }
 
   /// Queues Ratis's internal entries behind the preceding commands.
   @Override
   public void notifyTermIndexUpdated(long term, long index) {
-    var _ = applier.submit(_ -> updateLastAppliedTermIndex(term, index));
+    var _ = applier.submitEntry(0, _ -> updateLastAppliedTermIndex(term, index));
   }
 
   /// Signals failure with an invalid index: after an exception, Ratis would not reply to the
@@ -192,12 +194,9 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
     return snapshots.latestWithCheckpoint();
   }
 
-  /// The directory of the latest snapshot's checkpoint, if it has one.
-  Optional<Path> latestCheckpoint() {
-    var latest = getLatestSnapshot();
-    return latest != null && latest.getFiles().size() > 1
-        ? Optional.of(RaftSnapshotStorage.checkpointOf(latest.getFiles().getLast().getPath()))
-        : Optional.empty();
+  /// The latest snapshot, if it has a checkpoint.
+  Optional<SnapshotInfo> latestCheckpoint() {
+    return Optional.ofNullable(getLatestSnapshot()).filter(it -> it.getFiles().size() > 1);
   }
 
   private synchronized void loadLatest() throws IOException {

@@ -2,11 +2,14 @@ package io.lumeo.cluster.consensus;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
@@ -56,5 +59,24 @@ class ApplyThreadTest {
     var applier = new ApplyThread("apply", Runnable::run, failures::add);
     applier.close();
     assertThat(applier.submit(_ -> "late")).isCompletedExceptionally();
+  }
+
+  @Test
+  void fullQueueBlocksEntriesButNoOtherTask() throws InterruptedException {
+    var disk = new CompletableFuture<Boolean>();
+    try (var applier = new ApplyThread("apply", Runnable::run, failures::add)) {
+      var _ = applier.submitEntry(ApplyThread.MAX_QUEUED_BYTES / 2, _ -> disk.join());
+      var replay =
+          Thread.ofPlatform()
+              .daemon()
+              .start(() -> {
+                var _ = applier.submitEntry(ApplyThread.MAX_QUEUED_BYTES / 2, _ -> true);
+              });
+      await().atMost(TestTimeouts.HANG).until(() -> replay.getState() == Thread.State.WAITING);
+      assertThat(applier.submit(_ -> "query")).isNotDone();
+
+      disk.complete(true);
+      assertThat(replay.join(TestTimeouts.HANG)).isTrue();
+    }
   }
 }

@@ -1,10 +1,11 @@
 package io.lumeo.cluster.consensus;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.network.ConsensusProvider;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
@@ -12,8 +13,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.util.ProtoUtils;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,34 +43,83 @@ class CheckpointTransferTest {
   @Test
   void newMemberNeedsOneCheckpointHoweverMuchIsCommittedMeanwhile() throws Exception {
     try (var group = new RatisTestCluster(directory, "a")) {
-      var leader = group.leader();
-      leader.state().table = table;
-      group.commit("first", SMALL);
-      group.callLeader(log -> ((ConsensusProvider.Log) log).compact());
-      // Ratis shuts down if it starts an election before it has learned of its membership.
-      var joining = group.start("b", TestTimeouts.HANG);
-      var ratis = division(joining);
-
-      // Ratis pauses the state machine under this monitor before it installs the last chunk.
-      var machine = ratis.getStateMachine();
-      var members = group.members("a", "b");
-      var added = new FutureTask<>(() -> group.callLeader(log -> log.reconfigure(members)));
-      synchronized (machine) {
-        Thread.ofPlatform().daemon().start(added);
+      var leader = leaderWithCheckpoint(group);
+      long term = leader.ask(ReplicatedLog::status).term();
+      var joining = group.start("b");
+      leader.state().intact = new CompletableFuture<>();
+      var added = addSecondMember(group);
+      Throwable refusal;
+      try {
         await().atMost(TestTimeouts.HANG).until(() -> leader.state().verifications.get() > 0);
-        assertThatThrownBy(() -> leader.ask(_ -> leader.log().compact()).join())
-            .hasMessageContaining("is copying the latest snapshot");
+        refusal = catchThrowable(() -> leader.ask(_ -> leader.log().compact()).join());
         overflowLog(group);
+        assertThat(joining.state().loads).isZero();
+      } finally {
+        leader.state().intact.complete(true);
       }
       added.get();
       group.commit("joined", SMALL);
 
       assertThat(group.awaitConvergence("joined")).startsWith("first");
       assertThat(joining.state().table).isEqualTo(table);
-      assertThat(joining.state().loads).isOne();
+      // On a starved machine, the leader may step down and forget the transfer.
+      if (leader.ask(ReplicatedLog::leaderTerm) == term) {
+        assertThat(refusal).hasMessageContaining("is copying the latest snapshot");
+        assertThat(joining.state().loads).isOne();
+      }
       await().atMost(TestTimeouts.HANG).until(() -> joining.state().verifications.get() > 0);
       group.callLeader(log -> ((ConsensusProvider.Log) log).compact());
-      group.stop("b"); // as the leader, it would wait its long timeout to transfer leadership
+    }
+  }
+
+  @Test
+  void damagedCheckpointIsNotSent() throws Exception {
+    try (var group = new RatisTestCluster(directory, "a")) {
+      var leader = leaderWithCheckpoint(group);
+      leader.state().intact = CompletableFuture.completedFuture(false);
+      var joining = group.start("b");
+      var added = addSecondMember(group);
+
+      await().atMost(TestTimeouts.HANG).until(() -> leader.state().verifications.get() > 1);
+      assertThat(joining.state().loads).isZero();
+
+      leader.state().intact = CompletableFuture.completedFuture(true);
+      added.get();
+    }
+  }
+
+  @Test
+  void failingTransfersDoNotPreventSnapshots() throws Exception {
+    try (var group = new RatisTestCluster(directory, "a")) {
+      var leader = leaderWithCheckpoint(group);
+      var joining = group.start("b");
+      var obstacle = Files.createFile(joining.log().snapshots().resolveSibling("tmp"));
+      var added = addSecondMember(group);
+      await().atMost(TestTimeouts.HANG).until(() -> leader.state().verifications.get() > 0);
+
+      group.commit("second", SMALL);
+      group.callLeader(log -> ((ConsensusProvider.Log) log).compact());
+      assertThat(joining.state().loads).isZero();
+
+      Files.delete(obstacle);
+      added.get();
+      assertThat(group.awaitConvergence("second")).startsWith("first");
+    }
+  }
+
+  /// Ratis runs the election timer only after joining (RATIS-1446, RATIS-2274).
+  @Test
+  void newMemberIsJoiningUntilItHasItsMembershipEntry() throws Exception {
+    try (var group = new RatisTestCluster(directory)) {
+      var ratis = division(group.start("b", TestTimeouts.HANG));
+
+      appendConfiguration(ratis, 0, group.members("a"));
+      appendConfiguration(ratis, 5, group.members("a", "b")); // rejected because of the gap
+      assertThat(JoiningMemberInterceptor.isJoining(ratis)).isTrue();
+
+      appendConfiguration(ratis, 1, group.members("a", "b"));
+      assertThat(JoiningMemberInterceptor.isJoining(ratis)).isFalse();
+      assertThat(ratis.getRaftConf().getCurrentPeers()).hasSize(2);
     }
   }
 
@@ -124,6 +178,44 @@ class CheckpointTransferTest {
       assertThat(group.start("a").state().table).isEqualTo(table);
       assertThat(partial).noneMatch(Files::exists);
     }
+  }
+
+  private RatisTestCluster.Server leaderWithCheckpoint(RatisTestCluster group) {
+    group.leader().state().table = table;
+    group.commit("first", SMALL);
+    group.callLeader(log -> ((ConsensusProvider.Log) log).compact());
+    return group.leader();
+  }
+
+  private static FutureTask<Ack> addSecondMember(RatisTestCluster group) {
+    var members = group.members("a", "b");
+    var added = new FutureTask<>(() -> group.callLeader(log -> log.reconfigure(members)));
+    Thread.ofPlatform().daemon().start(added);
+    return added;
+  }
+
+  private static void appendConfiguration(
+      RaftServer.Division follower, long index, List<ReplicatedLog.RaftMember> members)
+      throws IOException {
+    var request = AppendEntriesRequestProto.newBuilder().setLeaderTerm(1).setLeaderCommit(-1);
+    request
+        .getServerRequestBuilder()
+        .setRequestorId(RaftPeerId.valueOf("a").toByteString())
+        .setReplyId(follower.getId().toByteString())
+        .getRaftGroupIdBuilder()
+        .setId(follower.getMemberId().getGroupId().toByteString());
+    if (index > 0) {
+      request.getPreviousLogBuilder().setTerm(1).setIndex(index - 1);
+    }
+    request
+        .addEntriesBuilder()
+        .setTerm(1)
+        .setIndex(index)
+        .getConfigurationEntryBuilder()
+        .addAllPeers(ProtoUtils.toRaftPeerProtos(RaftMembership.toPeers(members)));
+    follower
+        .getRaftServer()
+        .appendEntries(new JoiningMemberInterceptor(() -> follower).mark(request.build()));
   }
 
   private void leaveBehind(RatisTestCluster group, String name) throws IOException {

@@ -24,9 +24,8 @@ class FollowerCatchUpTrackerTest {
   }
 
   private final AtomicLong nanos = new AtomicLong();
-  private final AtomicLong starts = new AtomicLong();
-  private final FollowerCatchUpTracker tracker =
-      new FollowerCatchUpTracker(10, nanos::get, starts::incrementAndGet);
+
+  private final FollowerCatchUpTracker tracker = new FollowerCatchUpTracker(10, nanos::get);
   private final FakeFollower follower = new FakeFollower();
 
   @BeforeEach
@@ -50,12 +49,11 @@ class FollowerCatchUpTrackerTest {
   }
 
   @Test
-  void eachFollowerHasOneTimeoutHoweverOftenItsTransferIsRepeated() {
+  void eachFollowerHasOneTimeout() {
     nanos.set(FollowerCatchUpTracker.CATCH_UP_TIMEOUT.toNanos());
     tracker.onSendingCheckpoint(follower);
     assertThat(tracker.isAnyCatchingUp()).isFalse();
     tracker.onSendingCheckpoint(new FakeFollower());
     assertThat(tracker.isAnyCatchingUp()).isTrue();
-    assertThat(starts).hasValue(2);
   }
 }

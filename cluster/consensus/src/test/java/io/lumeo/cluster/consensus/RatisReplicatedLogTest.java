@@ -268,6 +268,24 @@ class RatisReplicatedLogTest {
     }
   }
 
+  /// Ratis empties the file when it changes the term on a full disk.
+  @Test
+  void emptiedVoteFileIsRepairedAtShutdownAndIsDamageAfterACrash() throws IOException {
+    try (var group = new RatisTestCluster(directory, "a")) {
+      long term = group.leader().ask(ReplicatedLog::status).term();
+      var file = Files.writeString(files(group.directory("a"), "raft-meta").getFirst(), "");
+      group.stop("a");
+      assertThat(file).content().contains("votedFor=a");
+      group.start("a");
+      assertThat(group.leader().ask(ReplicatedLog::status).term()).isGreaterThan(term);
+
+      group.stop("a");
+      new RaftDirectoryManifest(group.directory("a")).clear();
+      Files.writeString(file, "");
+      assertThatThrownBy(() -> group.start("a")).isInstanceOf(StorageException.Damaged.class);
+    }
+  }
+
   @Test
   void onlyMastersMayConnect() throws Exception {
     try (var group = new RatisTestCluster(directory, "a")) {

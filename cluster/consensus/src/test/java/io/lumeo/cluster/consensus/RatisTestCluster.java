@@ -20,6 +20,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -56,6 +57,9 @@ final class RatisTestCluster implements AutoCloseable {
 
     /// The content of the checkpoint's file; if empty, there is no checkpoint.
     volatile byte[] table = {};
+
+    /// Verifications wait for this future, and fail if it completes with false.
+    volatile CompletableFuture<Boolean> intact = CompletableFuture.completedFuture(true);
 
     /// Commands wait for this future, off the loop.
     volatile CompletableFuture<Boolean> disk = CompletableFuture.completedFuture(true);
@@ -110,8 +114,12 @@ final class RatisTestCluster implements AutoCloseable {
     }
 
     @Override
-    public void verifyCheckpoint(Path checkpoint) {
+    public void verifyCheckpoint(Path checkpoint) throws IOException {
       verifications.incrementAndGet();
+      if (!intact.join()
+          || !Arrays.equals(Files.readAllBytes(checkpoint.resolve("table")), table)) {
+        throw new IOException("damaged table");
+      }
     }
   }
 

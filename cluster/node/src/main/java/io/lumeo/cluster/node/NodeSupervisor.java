@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -151,9 +152,15 @@ public final class NodeSupervisor implements Closeable {
                     && !hasFreeSpace()));
   }
 
+  /// A master's Raft directory may have its own disk.
   private boolean hasFreeSpace() {
+    return hasFreeSpace(configuration.dataDirectory())
+        && hasFreeSpace(configuration.raftDirectory());
+  }
+
+  private static boolean hasFreeSpace(Path directory) {
     try {
-      return Files.getFileStore(configuration.dataDirectory()).getUsableSpace() >= MIN_FREE_BYTES;
+      return Files.getFileStore(directory).getUsableSpace() >= MIN_FREE_BYTES;
     } catch (IOException _) {
       return true; // not a space problem; the start will report the real error
     }

@@ -166,12 +166,10 @@ class MasterMetadataFaultsIT {
       acknowledged.remove(path);
     }
 
-    assertThat(cluster.process(leader).awaitEnd()).isNotZero();
-    awaitLog(leader, "is full; free or add space");
-    cluster.kill(leader);
+    awaitLog(leader, "is full; free or add space", "will restart automatically");
     mounts.forEach(mount -> run("mount", "-o", "remount,size=1g", mount));
-    cluster.start(leader);
     assertNothingLost();
+    assertThat(cluster.process(leader).output()).doesNotContain("damaged");
   }
 
   @Test

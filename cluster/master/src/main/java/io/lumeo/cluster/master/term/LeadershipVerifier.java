@@ -21,6 +21,7 @@ final class LeadershipVerifier {
   private static final ClusterAdminRequest.GetLeader PROBE = new ClusterAdminRequest.GetLeader();
 
   private static final Duration PROBE_TIMEOUT = Duration.ofMillis(100);
+  private static final Duration SECOND_PROBE_TIMEOUT = Duration.ofSeconds(3);
   private static final Duration FULL_PROBE_INTERVAL = Duration.ofSeconds(5);
 
   private final TermContext term;
@@ -83,8 +84,7 @@ final class LeadershipVerifier {
         term.onComplete(
             term.call(follower.address(), PROBE, PROBE_TIMEOUT),
             reply -> {
-              // Requests are routed by address, so another master may have replied.
-              if (reply.node().equals(follower.node()) && node.equals(reply.leader())) {
+              if (confirms(follower, reply)) {
                 agreed.add(follower);
               }
               onReply();
@@ -117,16 +117,47 @@ final class LeadershipVerifier {
     /// earlier terms.
     private void end(boolean majority) {
       ended = true;
-      if (majority && log.leaderTerm() != 0 && log.voters().equals(voters)) {
+      if (majority && isStillLeader()) {
         succeed();
       } else {
         term.onComplete(
             log.confirmLeadership(),
             _ -> succeed(),
             failure -> readers.forEach(reader -> reader.completeExceptionally(failure)));
+        probeAgain();
       }
       probing = false;
       startNextRound();
+    }
+
+    /// Races with the log entry, which waits for disks and snapshots, and which reports a failure.
+    private void probeAgain() {
+      var confirmed =
+          new ArrayList<>(voters.stream().filter(voter -> voter.node().equals(node)).toList());
+      for (var follower : voters) {
+        if (!follower.node().equals(node)) {
+          term.onComplete(
+              term.call(follower.address(), PROBE, SECOND_PROBE_TIMEOUT),
+              reply -> {
+                if (confirms(follower, reply)) {
+                  confirmed.add(follower);
+                  if (confirmed.size() > voters.size() / 2 && isStillLeader()) {
+                    succeed();
+                  }
+                }
+              },
+              _ -> {});
+        }
+      }
+    }
+
+    /// Requests are routed by address, so another master may have replied.
+    private boolean confirms(RaftMember follower, ClusterAdminRequest.LeaderReply reply) {
+      return reply.node().equals(follower.node()) && node.equals(reply.leader());
+    }
+
+    private boolean isStillLeader() {
+      return log.leaderTerm() != 0 && log.voters().equals(voters);
     }
 
     private void succeed() {

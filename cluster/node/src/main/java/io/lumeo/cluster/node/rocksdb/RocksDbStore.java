@@ -22,6 +22,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.Checkpoint;
 import org.rocksdb.EnvOptions;
@@ -45,6 +46,14 @@ public final class RocksDbStore implements KeyValueStore, Closeable {
 
   /// Lists them with their sizes. RocksDB opens a truncated manifest as an older state.
   private static final String CONTENTS = "CONTENTS";
+
+  /// RocksDB reports no error number, and the C library translates its text. A failed read of an
+  /// open file is therefore damage whatever the text: ENOSPC, EMFILE and EACCES arise only from
+  /// opening and writing.
+  private static final Pattern UNREADABLE =
+      Pattern.compile(
+          "While pread offset|While reading file sequentially"
+              + "|While open a file for random read.*(Input/output error|Structure needs cleaning)");
 
   private static final long MIN_FREE_BYTES = 256 << 20;
 
@@ -232,7 +241,8 @@ public final class RocksDbStore implements KeyValueStore, Closeable {
     });
   }
 
-  /// Reads all of a checkpoint. Damage counts as a failure of the store.
+  /// Reads all of a checkpoint, which must not be deleted meanwhile. Damage counts as a failure of
+  /// the store.
   ///
   /// @throws StorageException.Damaged if it is damaged
   public void verify(Path checkpoint) throws IOException {
@@ -254,7 +264,6 @@ public final class RocksDbStore implements KeyValueStore, Closeable {
     });
   }
 
-  /// Opens all files at once, because the checkpoint may be deleted meanwhile.
   private void verifyChecksums(Path checkpoint) throws IOException {
     if (Files.exists(checkpoint)) {
       requireComplete(checkpoint);
@@ -269,10 +278,22 @@ public final class RocksDbStore implements KeyValueStore, Closeable {
 
   private static void requireComplete(Path checkpoint) throws IOException {
     var list = checkpoint.resolve(CONTENTS);
-    if (Files.notExists(list)
-        || !Arrays.equals(Files.readAllBytes(list), listContents(checkpoint))) {
+    if (Files.notExists(list) || !Arrays.equals(read(list), listContents(checkpoint))) {
       throw new StorageException.Damaged(
           "a file of the checkpoint %s is missing or has the wrong size".formatted(checkpoint));
+    }
+  }
+
+  /// Classifies errors like [#UNREADABLE].
+  private static byte[] read(Path file) throws IOException {
+    try (var in = Files.newInputStream(file)) {
+      try {
+        return in.readAllBytes();
+      } catch (ClosedChannelException e) {
+        throw e; // interrupted
+      } catch (IOException e) {
+        throw new StorageException.Damaged("cannot read %s: %s".formatted(file, e.getMessage()), e);
+      }
     }
   }
 
@@ -321,7 +342,7 @@ public final class RocksDbStore implements KeyValueStore, Closeable {
         if (file.toString().endsWith(".sst")) {
           Files.createLink(copy, file);
         } else {
-          Files.copy(file, copy);
+          Files.write(copy, read(file));
         }
       }
     }
@@ -360,17 +381,17 @@ public final class RocksDbStore implements KeyValueStore, Closeable {
     return new UncheckedIOException(String.valueOf(failure.getMessage()), failure);
   }
 
-  private IOException describe(RocksDBException failure) {
+  IOException describe(RocksDBException failure) {
     var status =
         Objects.requireNonNullElse(
             failure.getStatus(), new Status(Status.Code.IOError, null, null));
     if (status.getSubCode() == Status.SubCode.NoSpace) {
       return new StorageException.OutOfSpace(
-          "the disk of the file metadata in %s is full; free or add space, and restart this master"
-              .formatted(database));
+          "the disk of the file metadata in %s is full; free or add space".formatted(database));
     }
 
     return status.getCode() == Status.Code.Corruption
+            || UNREADABLE.matcher(String.valueOf(failure.getMessage())).find()
         ? new StorageException.Damaged(
             "the file metadata is damaged (%s); at its next start, this master recovers it from its log or from the other masters"
                 .formatted(failure.getMessage()),

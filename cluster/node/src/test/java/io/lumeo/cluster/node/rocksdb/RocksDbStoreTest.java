@@ -20,7 +20,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.Status;
 
 class RocksDbStoreTest extends KeyValueStoreContract {
   private static final byte[] KEY = {1};
@@ -103,6 +106,41 @@ class RocksDbStoreTest extends KeyValueStoreContract {
     }
     assertThatThrownBy(() -> store.restore(checkpoint))
         .isInstanceOf(StorageException.Damaged.class);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "While pread offset 0 len 53, Input/output error, true",
+    "While pread offset 0 len 53, Eingabe-/Ausgabefehler, true",
+    "While open a file for random read, Input/output error, true",
+    "While open a file for random read, Too many open files, false",
+    "While open a file for random read, Permission denied, false",
+    "While appending to file, No space left on device, false"
+  })
+  void onlyAnUnreadableTableIsDamage(String operation, String reason, boolean isDamage) {
+    var message = operation + ": db/000008.sst: " + reason;
+    var failure =
+        new RocksDBException(
+            message, new Status(Status.Code.IOError, Status.SubCode.None, message));
+    assertThat(store.describe(failure) instanceof StorageException.Damaged).isEqualTo(isDamage);
+  }
+
+  /// Reading address 0 fails with EIO.
+  @ParameterizedTest
+  @ValueSource(strings = {"CONTENTS", "CURRENT"})
+  void readErrorIsDamage(String name) throws IOException {
+    var checkpoint = checkpoint();
+    var list = checkpoint.resolve("CONTENTS");
+    Files.writeString(list, Files.readString(list).replaceAll(name + " \\d+", name + " 0"));
+    Files.delete(checkpoint.resolve(name));
+    Files.createSymbolicLink(checkpoint.resolve(name), Path.of("/proc/self/mem"));
+
+    assertThatThrownBy(() -> store.verify(checkpoint))
+        .isInstanceOf(StorageException.Damaged.class)
+        .hasMessageNotContaining("wrong size");
+    assertThatThrownBy(() -> store.restore(checkpoint))
+        .isInstanceOf(StorageException.Damaged.class)
+        .hasMessageContaining("cannot read");
   }
 
   @Test

@@ -1,0 +1,65 @@
+package io.lumeo.cluster.consensus;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.common.DurableFiles;
+import java.io.IOException;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Properties;
+import org.apache.ratis.server.storage.RaftStorageMetadata;
+
+/// Protects the file with a master's term and vote. If Ratis cannot write it, as on a full disk, it
+/// replaces it with an empty file and never starts again.
+///
+/// @param group the directory of the Raft group
+record RaftVoteFile(Path group) {
+  private static final int SPARE_BYTES = 4096;
+
+  /// @throws StorageException.Damaged if the process ended before [#repair]
+  void verify() throws IOException {
+    if (isEmpty()) {
+      throw new StorageException.Damaged("the term and vote in %s are lost".formatted(path()));
+    }
+  }
+
+  /// Allocates the space for [#repair].
+  void reserve() throws IOException {
+    if (spare().toFile().length() != SPARE_BYTES) {
+      RaftSnapshotStorage.force(Files.write(spare(), new byte[SPARE_BYTES]));
+    }
+  }
+
+  /// Rewrites an empty file after Ratis has stopped. Ratis may act in a term that it could not
+  /// store, but casts no vote in it.
+  ///
+  /// @param stored what Ratis last wrote successfully
+  void repair(RaftStorageMetadata stored, long term) throws IOException {
+    if (!isEmpty()) {
+      return;
+    }
+    var properties = new Properties();
+    properties.setProperty("term", Long.toString(Math.max(term, stored.getTerm())));
+    properties.setProperty(
+        "votedFor", term > stored.getTerm() ? "" : stored.getVotedFor().toString());
+    try (var file = FileChannel.open(spare(), StandardOpenOption.WRITE)) {
+      properties.store(Channels.newOutputStream(file), "");
+      file.truncate(file.position()).force(true);
+    }
+    DurableFiles.rename(spare(), path());
+  }
+
+  private boolean isEmpty() throws IOException {
+    return Files.exists(path()) && Files.size(path()) == 0;
+  }
+
+  private Path path() {
+    return group.resolve("current/raft-meta");
+  }
+
+  private Path spare() {
+    return group.resolve("vote.spare");
+  }
+}

@@ -1,3 +1,0 @@
-package io.lumeo.cluster.node;
-
-class NodeSupervisorTest {}
