@@ -46,8 +46,8 @@ class ProblemsAreDataTest {
             "DiskFullChangeRejector",
             "DirectoryObjectStore",
             "NodeSupervisor",
-            // So does dd.
-            "RocksDbStore", // RocksDB reports no errno
+            // So do RocksDB and dd.
+            "RocksDbStore",
             "DeviceChecksumReader",
             // The message of an outbox entry is an ID.
             "AlertEngine");
