@@ -367,7 +367,7 @@ final class FileSimulation {
     if (command instanceof ClusterMetadataCommand.FinishErasureCoding finish) {
       return coded.add(finish.volume());
     }
-    expired += command instanceof ClusterMetadataCommand.ExpirePaths ? 1 : 0;
+    expired += command instanceof ClusterMetadataCommand.ExpireDueVersions ? 1 : 0;
     if (!(command instanceof ClusterMetadataCommand.ChangeFiles made)) {
       return false;
     }

@@ -49,8 +49,8 @@ public sealed interface ClusterMetadataCommand {
   /// Ends [MetadataLimits#fileBytes], now that no master keeps files on its heap.
   record LiftFileLimit() implements FileMaintenanceCommand {}
 
-  /// Removes the old versions of these paths that have expired at a time.
-  record ExpirePaths(List<String> paths, Instant at) implements FileMaintenanceCommand {}
+  /// Removes those of these versions that are noncurrent and have expired at a time.
+  record ExpireDueVersions(List<Long> versions, Instant at) implements FileMaintenanceCommand {}
 
   /// Does the next page of the work that a changed rule has caused.
   record AdvanceFileScans(Instant at) implements FileMaintenanceCommand {}

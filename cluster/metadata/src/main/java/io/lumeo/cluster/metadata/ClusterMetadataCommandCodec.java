@@ -76,7 +76,8 @@ public final class ClusterMetadataCommandCodec {
       case ClusterMetadataCommand.ChangeFiles c ->
           out.number(40).number(c.id()).json(c.change()).instant(c.at());
       case ClusterMetadataCommand.LiftFileLimit _ -> out.number(41);
-      case ClusterMetadataCommand.ExpirePaths c -> out.number(42).texts(c.paths()).instant(c.at());
+      case ClusterMetadataCommand.ExpireDueVersions c ->
+          out.number(42).numbers(c.versions()).instant(c.at());
       case ClusterMetadataCommand.AdvanceFileScans c -> out.number(43).instant(c.at());
       case ClusterMetadataCommand.LoadFileRows c ->
           out.number(44).number(c.attempt()).bytes(c.rows().toArray(ValueLayout.JAVA_BYTE));
@@ -217,7 +218,7 @@ public final class ClusterMetadataCommandCodec {
           new ClusterMetadataCommand.ChangeFiles(
               in.number(), in.json(ClusterFileChange.class), in.instant());
       case 41 -> new ClusterMetadataCommand.LiftFileLimit();
-      case 42 -> new ClusterMetadataCommand.ExpirePaths(in.texts(), in.instant());
+      case 42 -> new ClusterMetadataCommand.ExpireDueVersions(in.numbers(), in.instant());
       case 43 -> new ClusterMetadataCommand.AdvanceFileScans(in.instant());
       case 44 ->
           new ClusterMetadataCommand.LoadFileRows(in.number(), MemorySegment.ofArray(in.bytes()));

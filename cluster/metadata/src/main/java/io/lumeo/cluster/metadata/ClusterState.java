@@ -191,7 +191,8 @@ public final class ClusterState {
           FileRowBatches.write(rows, store);
         }
       }
-      if (loaded.files.namespaceBytes > 0 && new FileRowBatches(store).next().length == 0) {
+      if (loaded.files.namespaceBytes > 0
+          && store.scan(new byte[0], new byte[] {-1}, 1).isEmpty()) {
         throw RaftSnapshotFrameCodec.damaged("its file metadata is missing");
       }
       loop.run(() -> tables = loaded);

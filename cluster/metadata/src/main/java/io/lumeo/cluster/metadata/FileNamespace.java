@@ -10,6 +10,7 @@ import io.lumeo.cluster.protocol.files.FileSpan;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -28,6 +29,9 @@ public final class FileNamespace {
   private static final int PAGE_PARTS = 1000;
   private static final int PAGE_EXPIRY = 500;
 
+  /// Removing a version takes time for each of its spans.
+  private static final long PAGE_EXPIRY_BYTES = 8L << 30;
+
   /// Consecutive spans. [FileMetadataView#withSegments] adds their replicas.
   ///
   /// @param position of the first span in its file
@@ -39,13 +43,13 @@ public final class FileNamespace {
   /// The bytes that a version has in each segment.
   public record VersionUsage(long id, String path, SortedMap<Long, Long> bytesBySegment) {}
 
-  /// Paths on which something may have expired.
+  /// Versions that may have expired.
   ///
-  /// @param paths for [ClusterMetadataCommand.ExpirePaths]
-  /// @param currentPaths those whose current version is due
+  /// @param versions for one [ClusterMetadataCommand.ExpireDueVersions]
+  /// @param currentPaths the paths whose current version is due
   /// @param lastDueMillis with `lastId`, the end of this page in the index
   public record ExpiryPage(
-      List<String> paths, List<String> currentPaths, long lastDueMillis, long lastId) {
+      List<Long> versions, List<String> currentPaths, long lastDueMillis, long lastId) {
     /// The page before the first.
     public static final ExpiryPage START = new ExpiryPage(List.of(), List.of(), 0, 0);
   }
@@ -108,24 +112,25 @@ public final class FileNamespace {
   /// Returns the next page that is due. It visits no version that expires later.
   public Optional<ExpiryPage> expiry(ExpiryPage previous, Instant now) {
     return read(reader -> {
-      var due =
-          reader
-              .due(previous.lastDueMillis, previous.lastId, now.toEpochMilli())
-              .limit(PAGE_EXPIRY)
-              .toList();
-      var paths = due.stream().map(FileNamespaceReader.DueVersion::path).distinct().toList();
-      var current =
-          paths.stream()
-              .filter(path ->
-                  reader
-                      .current(path)
-                      .filter(row -> row.dueMillis() <= now.toEpochMilli())
-                      .isPresent())
-              .toList();
+      var entries =
+          reader.due(previous.lastDueMillis, previous.lastId, now.toEpochMilli()).iterator();
+      var due = new ArrayList<FileNamespaceReader.DueVersion>();
+      var current = new ArrayList<String>();
+      long bytes = 0;
+      while (due.size() < PAGE_EXPIRY && bytes < PAGE_EXPIRY_BYTES && entries.hasNext()) {
+        var entry = entries.next();
+        due.add(entry);
+        bytes += reader.version(entry.id()).orElseThrow().sizeBytes();
+        reader
+            .current(entry.path())
+            .filter(row -> row.id() == entry.id())
+            .ifPresent(row -> current.add(row.path()));
+      }
+      var ids = due.stream().map(FileNamespaceReader.DueVersion::id).toList();
       return due.isEmpty()
           ? Optional.empty()
           : Optional.of(
-              new ExpiryPage(paths, current, due.getLast().dueMillis(), due.getLast().id()));
+              new ExpiryPage(ids, current, due.getLast().dueMillis(), due.getLast().id()));
     });
   }
 

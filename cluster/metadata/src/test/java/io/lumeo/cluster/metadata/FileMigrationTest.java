@@ -5,12 +5,15 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.lumeo.cluster.metadata.codec.RaftSnapshotFrameCodec;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.LoopCaller;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.common.binary.BinaryEncoder;
 import io.lumeo.testing.RepositoryPaths;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
@@ -21,6 +24,8 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// In a rolling upgrade, masters with files on the heap and in the store apply the same log. The
 /// recording was made by the former: it has the snapshot after six rounds of [FileHistory], and the
@@ -89,6 +94,19 @@ class FileMigrationTest {
         ClusterMetadataCommandResult.Rejected.class,
         history.state.apply(
             new ClusterMetadataCommand.LoadFileRows(9, MemorySegment.ofArray(new byte[0]))));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3, only unreleased builds", "5, upgrade Lumeo"})
+  void onlyANewerFormatAsksForAnUpgrade(int format, String advice) throws IOException {
+    var image = new ByteArrayOutputStream();
+    new RaftSnapshotFrameCodec()
+        .write(image, new BinaryEncoder().text("lumeofs-state").number(format).drain());
+    var in = new ByteArrayInputStream(image.toByteArray());
+
+    var failure = assertThrows(IOException.class, () -> history.state.load(in));
+
+    assertTrue(failure.toString().contains(advice), failure::toString);
   }
 
   @Test

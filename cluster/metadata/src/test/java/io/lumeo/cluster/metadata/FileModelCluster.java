@@ -46,7 +46,7 @@ final class FileModelCluster {
     for (var page = namespace().expiry(FileNamespace.ExpiryPage.START, now);
         page.isPresent();
         page = namespace().expiry(page.get(), now)) {
-      cluster.apply(new ClusterMetadataCommand.ExpirePaths(page.get().paths(), now));
+      cluster.apply(new ClusterMetadataCommand.ExpireDueVersions(page.get().versions(), now));
       page.get().currentPaths().forEach(path -> apply(new ClusterFileChange.ExpireObject(path)));
     }
     files().idleUploads(now).forEach(id -> apply(new ClusterFileChange.AbortUpload(id, true)));

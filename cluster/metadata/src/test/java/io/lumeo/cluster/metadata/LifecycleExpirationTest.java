@@ -162,7 +162,7 @@ class LifecycleExpirationTest {
             .namespace()
             .expiry(FileNamespace.ExpiryPage.START, model.now.plus(DAY.multipliedBy(11)))
             .orElseThrow()
-            .paths());
+            .currentPaths());
   }
 
   private boolean isDeleted(String path) {

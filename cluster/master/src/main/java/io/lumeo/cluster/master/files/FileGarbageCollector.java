@@ -20,7 +20,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /// The garbage collector for files. It purges expired versions, discards abandoned uploads, seals
@@ -31,9 +30,6 @@ final class FileGarbageCollector {
 
   /// How long a pending upload survives without renewal, in lease periods.
   private static final int UPLOAD_TIMEOUT_LEASES = 20;
-
-  /// Fits a log entry with the longest paths.
-  private static final int PATHS_PER_COMMAND = 32;
 
   /// Expiry runs once per this many scans.
   private static final int SCANS_PER_EXPIRY = 12;
@@ -139,13 +135,23 @@ final class FileGarbageCollector {
   /// Does not chain futures, because thousands of pages would overflow the stack.
   private void advanceScans(CompletableFuture<Ack> done) {
     if (files().hasPendingScans()) {
-      term.onComplete(
+      continueAfter(
           term.commit(new ClusterMetadataCommand.AdvanceFileScans(clock.now().latest())),
-          _ -> advanceScans(done),
-          done::completeExceptionally);
+          () -> advanceScans(done),
+          done);
     } else {
       done.complete(Ack.OK);
     }
+  }
+
+  /// Pauses for as long as a page took. Otherwise, every other commit would wait for a page.
+  private void continueAfter(
+      CompletableFuture<?> page, Runnable next, CompletableFuture<Ack> done) {
+    long startNanos = term.nanos();
+    term.onComplete(
+        page,
+        _ -> term.schedule(Duration.ofNanos(term.nanos() - startNanos), next),
+        done::completeExceptionally);
   }
 
   private CompletableFuture<Ack> expire() {
@@ -164,25 +170,18 @@ final class FileGarbageCollector {
         queries.run(files -> files.expiry(previous, time.wall())),
         next ->
             next.ifPresentOrElse(
-                page ->
-                    term.onComplete(
-                        expirePage(page),
-                        _ -> expireAfter(page, done),
-                        done::completeExceptionally),
+                page -> continueAfter(expirePage(page), () -> expireAfter(page, done), done),
                 () -> done.complete(Ack.OK)),
         done::completeExceptionally);
   }
 
   private CompletableFuture<Ack> expirePage(FileNamespace.ExpiryPage page) {
     var at = clock.now().earliest();
-    var old =
-        page.paths().stream()
-            .gather(Gatherers.windowFixed(PATHS_PER_COMMAND))
-            .map(paths -> propose(new ClusterMetadataCommand.ExpirePaths(paths, at)));
+    var old = propose(new ClusterMetadataCommand.ExpireDueVersions(page.versions(), at));
     // Each needs its own command, whose index becomes the id of the delete marker.
     var current =
         page.currentPaths().stream().map(path -> propose(new ClusterFileChange.ExpireObject(path)));
-    return ClusterFutures.all(Stream.concat(old, current).toList());
+    return ClusterFutures.all(Stream.concat(Stream.of(old), current).toList());
   }
 
   private CompletableFuture<Ack> abortIdleUploads() {

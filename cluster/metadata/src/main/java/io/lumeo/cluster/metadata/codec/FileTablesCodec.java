@@ -80,7 +80,9 @@ final class FileTablesCodec {
       out.number(files.fileCount).number(files.fileBytes).number(files.versionCount);
       out.number(files.namespaceBytes).flag(files.isLimitLifted);
       writeRows(
-          files.expiryScans.entrySet(), each -> out.text(each.getKey()).text(each.getValue()));
+          files.expiryScans.entrySet(),
+          each ->
+              out.text(each.getKey()).text(each.getValue().path()).number(each.getValue().id()));
       var scan = files.replicaCountScan;
       out.texts(scan.prefixes).number(scan.afterId);
       writeRows(
@@ -136,7 +138,9 @@ final class FileTablesCodec {
       files.versionCount = in.number();
       files.namespaceBytes = in.number();
       files.isLimitLifted = in.flag();
-      readRows(() -> files.expiryScans.put(in.text(), in.text()));
+      readRows(() ->
+          files.expiryScans.put(
+              in.text(), new FileMetadataTables.ScanCursor(in.text(), in.number())));
       var scan = files.replicaCountScan;
       scan.prefixes.addAll(in.texts());
       scan.afterId = in.number();
@@ -154,7 +158,7 @@ final class FileTablesCodec {
       readRows(legacy::readVersion);
       readRows(legacy::readPendingUpload);
       readRows(legacy::readUpload);
-      files.onRulesChanged(""); // they follow the versions
+      files.startExpiryScan(""); // the rules follow the versions
     }
 
     private void readRows(Runnable read) throws IOException {

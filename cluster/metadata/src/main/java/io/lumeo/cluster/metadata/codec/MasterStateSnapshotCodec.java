@@ -213,7 +213,14 @@ public final class MasterStateSnapshotCodec {
     private void readHeader() throws ClusterException {
       BinaryDecoder.require(in.text().equals(MAGIC), "bad magic number");
       int format = in.integer();
-      if (format != FORMAT && format != LEGACY_FORMAT) {
+      if (format < FORMAT && format != LEGACY_FORMAT) {
+        throw new ClusterException(
+            Code.INVALID,
+            ("the master's metadata snapshot has format %d, which only unreleased builds wrote;"
+                    + " run the build that wrote it, and copy the data to a new cluster")
+                .formatted(format));
+      }
+      if (format > FORMAT) {
         throw new ClusterException(
             Code.INVALID,
             ("the master's metadata snapshot has format %d, but this release supports"

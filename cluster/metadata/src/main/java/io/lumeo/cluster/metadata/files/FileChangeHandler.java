@@ -32,6 +32,7 @@ public final class FileChangeHandler {
   private static final int MAX_RECENT_CHANGES = 1 << 16;
 
   private static final int MAX_RULES = 10_000;
+  private static final int MAX_RESTORED_MARKERS = 1000;
   private static final int MAX_PROPERTY_BYTES = 20 << 10;
   private static final int MAX_CHECKSUM_LENGTH = 100;
 
@@ -280,6 +281,7 @@ public final class FileChangeHandler {
   }
 
   private long restore(String path) throws ClusterException {
+    var markers = latestMarkers(path);
     var row = reader.trashed(path).orElse(null);
     if (row == null) {
       throw reader.current(path).isPresent()
@@ -287,10 +289,31 @@ public final class FileChangeHandler {
           : new ClusterException(
               Code.NOT_FOUND, "file %s is not in the trash; it may have expired".formatted(path));
     }
-    while (reader.current(path).isEmpty()) {
-      writer.remove(reader.latest(path).orElseThrow().id());
-    }
+    markers.reversed().forEach(writer::remove);
     return row.id();
+  }
+
+  /// Returns the delete markers that hide a file, the newest first. Protocol 1.1 accepts any
+  /// number.
+  private List<Long> latestMarkers(String path) throws ClusterException {
+    if (reader.current(path).isPresent()) {
+      return List.of();
+    }
+    long limit = files.isLimitLifted ? MAX_RESTORED_MARKERS : Integer.MAX_VALUE;
+    var markers =
+        reader
+            .history(path)
+            .takeWhile(FileVersionRow::deleteMarker)
+            .limit(limit + 1)
+            .map(FileVersionRow::id)
+            .toList();
+    if (markers.size() > limit) {
+      throw new ClusterException(
+          Code.REFUSED,
+          "cannot restore file %s: it has more than %d delete markers; download or copy its last version instead"
+              .formatted(path, limit));
+    }
+    return markers;
   }
 
   private void checkPrecondition(FilePrecondition precondition, String path)
@@ -347,6 +370,7 @@ public final class FileChangeHandler {
             change.checksum(),
             at);
     writer.putPart(row, part, spans);
+    maintenance.onPartAdded(row.upload, spans);
     releaseContent(change.content(), spans);
   }
 
@@ -423,24 +447,21 @@ public final class FileChangeHandler {
           "the limit of %d directory rules has been reached; remove some first"
               .formatted(MAX_RULES));
     }
-    files.rules.put(rule.prefix(), rule);
-    files.onRulesChanged(rule.prefix());
+    files.setRule(rule.prefix(), rule);
   }
 
   /// A small cluster is done at once. In a large one, the leader continues the scan.
   private void setRuleReplicas(ClusterFileChange.SetRuleReplicas change) throws ClusterException {
     loop.run(() -> setRule(change.rule()));
     if (change.existingFiles()) {
-      loop.run(() -> files.replicaCountScan.prefixes.add(change.rule().prefix()));
+      loop.run(() -> files.replicaCountScan.start(change.rule().prefix()));
       maintenance.advanceReplicaCountScan(at);
     }
   }
 
   private void removeRule(String prefix) throws ClusterException {
     requireNoObjectLock(prefix);
-    files.rules.remove(prefix);
-    files.rules.putIfAbsent("", DirectoryStorageRule.DEFAULT);
-    files.onRulesChanged(prefix);
+    files.setRule(prefix, null);
   }
 
   private void enableVersioning(String directory) throws ClusterException {
@@ -571,8 +592,10 @@ public final class FileChangeHandler {
     if (value != null) {
       requireSpace(key, files.properties.get(key), value);
     }
-    files.setProperty(key, value);
-    files.onRulesChanged(directory(change.bucket()));
+    if (!Objects.equals(files.properties.get(key), value)) {
+      files.setProperty(key, value);
+      files.startExpiryScan(directory(change.bucket()));
+    }
   }
 
   private void expireObject(String path) throws ClusterException {

@@ -64,7 +64,7 @@ public final class FileInvariantChecker {
     all.stream().map(FileVersionRow::path).distinct().forEach(this::checkPath);
   }
 
-  /// An expiry pass must examine a path no later than its first version expires.
+  /// An expiry pass must examine each version no later than it expires.
   private void checkPath(String path) {
     var current = reader.current(path);
     var history = reader.history(path).toList();
@@ -76,12 +76,15 @@ public final class FileInvariantChecker {
       return;
     }
     var retention = new FileVersionRetention(files);
-    long indexedMillis =
-        history.stream().mapToLong(FileVersionRow::dueMillis).min().orElse(FileVersionRow.NEVER);
-    retention.forEachDue(
-        history,
-        current.isEmpty(),
-        (_, due) -> check(indexedMillis <= due, path, "has an old version that would expire late"));
+    long newer = 0;
+    for (var row : history) {
+      long due =
+          current.isEmpty() && row.id() == history.getFirst().id()
+              ? retention.latestMarkerDue(row, history.size() == 1)
+              : retention.noncurrentDue(row, newer);
+      check(row.dueMillis() <= due, path, "has an old version that would expire late");
+      newer += row.deleteMarker() ? 0 : 1;
+    }
     current.ifPresent(
         row -> check(row.dueMillis() <= retention.currentDue(row), path, "would expire late"));
   }

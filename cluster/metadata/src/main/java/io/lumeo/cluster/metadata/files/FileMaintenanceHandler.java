@@ -7,14 +7,16 @@ import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.LoopCaller;
 import io.lumeo.cluster.protocol.ReplicaCounts;
+import io.lumeo.cluster.protocol.files.MultipartUpload;
 import io.lumeo.cluster.protocol.files.S3PropertyKeys;
 import java.lang.foreign.ValueLayout;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Function;
 
 /// Applies the leader's background commands for files, each with a bounded amount of work. It runs
 /// off the event loop.
@@ -22,7 +24,10 @@ public final class FileMaintenanceHandler {
   /// Part of the log's format.
   private static final int PAGE_PATHS = 500;
 
-  private static final int PAGE_VERSIONS = 2000;
+  private static final int PAGE_VERSIONS = 500;
+
+  /// A page of the replica count scan ends with the file that reaches this many rows and spans.
+  private static final int PAGE_READS = 2000;
 
   private final ClusterMetadataTables tables;
   private final FileMetadataTables files;
@@ -46,8 +51,7 @@ public final class FileMaintenanceHandler {
     switch (command) {
       case ClusterMetadataCommand.LiftFileLimit _ ->
           writer.onHeap(() -> files.isLimitLifted = true);
-      case ClusterMetadataCommand.ExpirePaths(var paths, var at) ->
-          paths.forEach(path -> writer.expire(path, at));
+      case ClusterMetadataCommand.ExpireDueVersions(var ids, var at) -> writer.expire(ids, at);
       case ClusterMetadataCommand.AdvanceFileScans(var at) -> {
         advanceReplicaCountScan(at);
         advanceExpiryScan();
@@ -56,13 +60,19 @@ public final class FileMaintenanceHandler {
     }
   }
 
-  /// Expires a page of paths, for a leader of protocol 1.1.
-  void expirePage(String after, Instant at) {
+  /// Expires a page of paths, for a leader of protocol 1.1. Only that protocol's limit on files
+  /// bounds the work.
+  void expirePage(String after, Instant at) throws ClusterException {
+    if (files.isLimitLifted) {
+      throw new ClusterException(
+          ClusterException.Code.REFUSED,
+          "expiry by path has ended with the upgrade; the leader expires versions by itself");
+    }
     reader
         .historyPaths(FileTable.HISTORY.after(after), FileTable.HISTORY.end())
         .limit(PAGE_PATHS)
         .toList()
-        .forEach(path -> writer.expire(path, at));
+        .forEach(path -> writer.expire(reader.history(path).map(FileVersionRow::id).toList(), at));
   }
 
   void advanceReplicaCountScan(Instant at) throws ClusterException {
@@ -70,29 +80,56 @@ public final class FileMaintenanceHandler {
     if (scan.prefixes.isEmpty()) {
       return;
     }
-    var page = reader.versionPaths(scan.afterId).limit(PAGE_VERSIONS).toList();
+    var unvisited = new TreeMap<Long, String>();
+    reader
+        .versionPaths(scan.afterId)
+        .limit(PAGE_READS + 1L)
+        .forEach(version -> unvisited.put(version.getKey(), version.getValue()));
+    files.uploads.tailMap(scan.afterId, false).values().stream()
+        .limit(PAGE_READS + 1L)
+        .forEach(row -> unvisited.put(row.upload.id(), row.upload.path()));
     var found = new TreeMap<Long, ReplicaCountScan.Demand>();
-    page.forEach(
-        version -> collect(found, reader.spans(version.getKey()), demand(version.getValue())));
-    boolean isLast = page.size() < PAGE_VERSIONS;
+    for (int reads = 0; reads < PAGE_READS && !unvisited.isEmpty(); ) {
+      var next = unvisited.pollFirstEntry();
+      reads += 1 + collectFile(found, next.getKey(), demand(next.getValue()));
+    }
+    boolean isLast = unvisited.isEmpty();
     if (isLast) {
-      collectUploads(found);
+      collectPendingUploads(found);
     }
     loop.run(() -> {
       found.forEach(scan::add);
       if (isLast) {
         new FileSegmentChangeHandler(tables, at).finishReplicaCountScan();
       } else {
-        scan.afterId = page.getLast().getKey();
+        scan.afterId = unvisited.firstKey() - 1;
       }
     });
   }
 
-  private void collectUploads(Map<Long, ReplicaCountScan.Demand> found) {
-    files.uploads.forEach((id, row) ->
-        reader
-            .parts(id, 0)
-            .forEach(part -> collect(found, reader.spans(part.id()), demand(row.upload.path()))));
+  /// The replica count scan does not return to an upload that it has visited.
+  void onPartAdded(MultipartUpload upload, List<FileSpanRef> spans) {
+    if (upload.id() <= files.replicaCountScan.afterId) {
+      var found = new TreeMap<Long, ReplicaCountScan.Demand>();
+      collect(found, spans, demand(upload.path()));
+      writer.onHeap(() -> found.forEach(files.replicaCountScan::add));
+    }
+  }
+
+  /// Visits a version or a multipart upload, and returns the number of its parts and spans.
+  private int collectFile(
+      Map<Long, ReplicaCountScan.Demand> found, long id, ReplicaCountScan.Demand demand) {
+    var parts =
+        files.uploads.containsKey(id)
+            ? reader.parts(id, 0).toList()
+            : List.<MultipartUpload.Part>of();
+    var spans = new ArrayList<>(reader.spans(id));
+    parts.forEach(part -> spans.addAll(reader.spans(part.id())));
+    collect(found, spans, demand);
+    return parts.size() + spans.size();
+  }
+
+  private void collectPendingUploads(Map<Long, ReplicaCountScan.Demand> found) {
     // The path of a pending upload is not known yet.
     files
         .pendingUploads
@@ -110,39 +147,37 @@ public final class FileMaintenanceHandler {
   }
 
   private ReplicaCountScan.Demand demand(String path) {
-    var rule = files.rule(path);
-    int replicas = rule.redundancy().replicas();
-    return new ReplicaCountScan.Demand(
-        files.replicaCountScan.prefixes.contains(rule.prefix()) ? replicas : 0, replicas);
+    return files.replicaCountScan.demand(files.rule(path));
   }
 
-  /// Visits the paths that have old versions, and in a bucket with lifecycle rules all paths.
+  /// Visits the old versions, and in a bucket with lifecycle rules all versions.
   private void advanceExpiryScan() {
     var scan = files.expiryScans.firstEntry();
     if (scan == null) {
       return;
     }
     var prefix = scan.getKey();
-    Function<FileTable, byte[]> from =
-        table -> scan.getValue().isEmpty() ? table.key(prefix) : table.after(scan.getValue());
-    var paths = new TreeSet<>(ClusterFilePaths.ORDER);
-    reader
-        .historyPaths(from.apply(FileTable.HISTORY), FileTable.HISTORY.end(prefix))
-        .limit(PAGE_PATHS)
-        .forEach(paths::add);
+    var last = scan.getValue();
+    boolean isFirst = last.equals(FileMetadataTables.ScanCursor.START);
+    var rows =
+        new TreeSet<>(
+            Comparator.comparing(FileVersionRow::path, ClusterFilePaths.ORDER)
+                .thenComparing(FileVersionRow::id, Comparator.reverseOrder()));
+    var history =
+        isFirst ? FileTable.HISTORY.key(prefix) : FileTable.historyKey(last.path(), last.id() - 1);
+    reader.rows(history, FileTable.HISTORY.end(prefix)).limit(PAGE_VERSIONS).forEach(rows::add);
     if (files.properties.containsKey(S3PropertyKeys.LIFECYCLE + ClusterFilePaths.bucket(prefix))) {
-      reader
-          .rows(from.apply(FileTable.CURRENT), FileTable.CURRENT.end(prefix))
-          .limit(PAGE_PATHS)
-          .forEach(row -> paths.add(row.path()));
+      var current = isFirst ? FileTable.CURRENT.key(prefix) : FileTable.CURRENT.after(last.path());
+      reader.rows(current, FileTable.CURRENT.end(prefix)).limit(PAGE_VERSIONS).forEach(rows::add);
     }
-    var page = paths.stream().limit(PAGE_PATHS).toList();
-    page.forEach(writer::reindex);
+    var page = rows.stream().limit(PAGE_VERSIONS).toList();
+    writer.reindex(page);
     writer.onHeap(() -> {
-      if (page.size() < PAGE_PATHS) {
+      if (page.size() < PAGE_VERSIONS) {
         files.expiryScans.remove(prefix);
       } else {
-        files.expiryScans.put(prefix, page.getLast());
+        files.expiryScans.put(
+            prefix, new FileMetadataTables.ScanCursor(page.getLast().path(), page.getLast().id()));
       }
     });
   }

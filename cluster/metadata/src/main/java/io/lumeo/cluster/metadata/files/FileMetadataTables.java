@@ -19,14 +19,19 @@ import org.jspecify.annotations.Nullable;
 /// The file metadata that is on the heap. The rest is in the [FileTable]s of the store. It is
 /// changed only on the event loop, and only while a command is applied.
 public final class FileMetadataTables {
+  /// The last version that a scan has visited, in the order of paths and then the newest first.
+  public record ScanCursor(String path, long id) {
+    static final ScanCursor START = new ScanCursor("", 0);
+  }
+
   final ExtentGeometry geometry;
 
   /// Its monitor is held while a command changes it, and while a snapshot of it is taken.
   public final KeyValueStore store;
 
-  /// The prefixes whose rules have changed, each with the last path whose expiry has been
+  /// The prefixes whose rules have changed, each with the last version whose expiry has been
   /// recomputed.
-  public final TreeMap<String, String> expiryScans = new TreeMap<>();
+  public final TreeMap<String, ScanCursor> expiryScans = new TreeMap<>();
 
   public final ReplicaCountScan replicaCountScan = new ReplicaCountScan();
   public final TreeMap<Long, List<FileSpanRef>> pendingUploads = new TreeMap<>();
@@ -76,12 +81,27 @@ public final class FileMetadataTables {
     }
   }
 
-  /// Schedules the work that follows a change to the directory or lifecycle rules of a prefix.
-  public void onRulesChanged(String prefix) {
-    if (versionCount > 0) {
-      expiryScans.put(prefix, "");
+  /// Sets or removes the rule of a prefix, and restarts only the scans whose results change.
+  void setRule(String prefix, @Nullable DirectoryStorageRule rule) {
+    var before = rule(prefix);
+    if (rule == null) {
+      rules.remove(prefix);
+      rules.putIfAbsent("", DirectoryStorageRule.DEFAULT);
+    } else {
+      rules.put(prefix, rule);
     }
-    replicaCountScan.restart();
+    var after = rule(prefix);
+    if (after.keepsLessThan(before) || before.keepsLessThan(after)) {
+      startExpiryScan(prefix);
+    }
+    replicaCountScan.onRuleChanged(prefix, before, after);
+  }
+
+  /// Schedules the recomputation of when the versions under a prefix expire.
+  public void startExpiryScan(String prefix) {
+    if (versionCount > 0) {
+      expiryScans.put(prefix, ScanCursor.START);
+    }
   }
 
   void countFile(long sizeBytes, int sign) {

@@ -5,6 +5,7 @@ import io.lumeo.cluster.protocol.files.FileSpan;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
 import io.lumeo.common.binary.BinaryEncoder;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -12,7 +13,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
 
 /// Changes the [FileTable]s for one command, and keeps their indexes consistent.
 ///
@@ -20,6 +23,9 @@ import java.util.function.BiConsumer;
 /// therefore collected until [#updateHeap]. Not thread-safe.
 public final class FileNamespaceWriter {
   private static final int SPANS_PER_ROW = 128;
+
+  /// The time between examinations of a version whose newer versions could not be counted.
+  private static final long RECOUNT_MILLIS = Duration.ofDays(1).toMillis();
 
   private final FileMetadataTables files;
   private final KeyValueStore store;
@@ -60,6 +66,9 @@ public final class FileNamespaceWriter {
     store.put(FileTable.VERSION_PATHS.key(row.id()), row.path().getBytes(StandardCharsets.UTF_8));
     addSpanList(row.id(), spans);
     countVersion(row, 1);
+    if (previous.isPresent()) {
+      reindexDisplaced(row.path());
+    }
   }
 
   /// Replaces a current version, and keeps no history of it.
@@ -105,19 +114,88 @@ public final class FileNamespaceWriter {
     countVersion(changed, 1);
   }
 
-  /// Removes the expired old versions of a path.
-  void expire(String path, Instant now) {
-    retention
-        .expired(reader.history(path).toList(), reader.current(path).isEmpty(), now)
-        .forEach(this::remove);
-    reindex(path);
+  /// Removes those of these versions that are noncurrent and have expired, and reindexes the rest.
+  /// The index must not decide that: it differs between masters that migrated at different times.
+  void expire(List<Long> ids, Instant now) {
+    // Removing the oldest first leaves the counts of the others unchanged.
+    var rows = ids.stream().distinct().sorted().flatMap(id -> reader.version(id).stream()).toList();
+    byPath(rows)
+        .forEach((path, versions) -> {
+          var newer = countNewer(path);
+          versions.forEach(row -> expire(row.id(), newer, now.toEpochMilli()));
+          reader
+              .latest(path)
+              .filter(FileVersionRow::deleteMarker)
+              .ifPresent(marker -> expire(marker.id(), newer, now.toEpochMilli()));
+        });
   }
 
-  /// Recomputes when each version of a path expires.
-  void reindex(String path) {
-    var current = reader.current(path);
-    current.filter(row -> row.dueMillis() != retention.currentDue(row)).ifPresent(this::putCurrent);
-    retention.forEachDue(reader.history(path).toList(), current.isEmpty(), this::reindex);
+  private void expire(long id, NewerVersionCounter newer, long nowMillis) {
+    var row = reader.version(id).orElseThrow();
+    if (isCurrent(row)) {
+      reindexCurrent(row);
+    } else if (historyDue(row, newer.atLeast(row)) <= nowMillis) {
+      remove(id);
+    } else {
+      long earliest = historyDue(row, newer.atMost(row));
+      reindex(row, earliest > nowMillis ? earliest : nowMillis + RECOUNT_MILLIS);
+    }
+  }
+
+  /// Recomputes when these versions expire.
+  void reindex(List<FileVersionRow> rows) {
+    byPath(rows)
+        .forEach((path, versions) -> {
+          var newer = countNewer(path);
+          for (var row : versions) {
+            if (isCurrent(row)) {
+              reindexCurrent(row);
+            } else {
+              reindex(row, historyDue(row, newer.atMost(row)));
+            }
+          }
+        });
+  }
+
+  /// If a rule keeps a number of versions, a new one may displace an older one.
+  private void reindexDisplaced(String path) {
+    int kept = retention.keptVersions(path);
+    if (kept == 0) {
+      return;
+    }
+    var newer = countNewer(path);
+    // A deletion adds two rows.
+    var rows = reader.history(path).limit(NewerVersionCounter.MAX_ROWS + 2L).iterator();
+    for (int versions = 0; versions <= kept && rows.hasNext(); ) {
+      var row = rows.next();
+      long count = newer.atMost(row);
+      if (count > 0) {
+        reindex(row, retention.noncurrentDue(row, count));
+      }
+      versions += row.deleteMarker() ? 0 : 1;
+    }
+  }
+
+  private NewerVersionCounter countNewer(String path) {
+    return new NewerVersionCounter(reader, path, retention.keptVersions(path));
+  }
+
+  private long historyDue(FileVersionRow row, long newer) {
+    return row.deleteMarker() && reader.latest(row.path()).orElseThrow().id() == row.id()
+        ? retention.latestMarkerDue(
+            row, reader.historyBelow(row.path(), row.id()).findAny().isEmpty())
+        : retention.noncurrentDue(row, newer);
+  }
+
+  private static Map<String, List<FileVersionRow>> byPath(List<FileVersionRow> rows) {
+    return rows.stream()
+        .collect(Collectors.groupingBy(FileVersionRow::path, TreeMap::new, Collectors.toList()));
+  }
+
+  private void reindexCurrent(FileVersionRow row) {
+    if (row.dueMillis() != retention.currentDue(row)) {
+      putCurrent(row);
+    }
   }
 
   private void reindex(FileVersionRow noncurrent, long dueMillis) {
@@ -134,7 +212,7 @@ public final class FileNamespaceWriter {
     if (!latest.deleteMarker()) {
       removeCurrent(latest);
     }
-    putHistory(latest, retention.justReplacedDue(latest));
+    putHistory(latest, retention.noncurrentDue(latest, 0));
   }
 
   private void makeCurrent(FileVersionRow row) {

@@ -6,19 +6,17 @@ import io.lumeo.cluster.protocol.files.LifecycleRule;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
 import io.lumeo.cluster.protocol.files.S3PropertyKeys;
 import java.time.Instant;
-import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
-import java.util.function.ObjLongConsumer;
 
 /// Computes when versions, delete markers and uploads expire, under their directory rules and their
 /// buckets' lifecycle rules. Times are in milliseconds, never negative, and may be
 /// [FileVersionRow#NEVER]. It reads only the heap.
 public final class FileVersionRetention {
-  /// Makes the next expiry pass examine all versions of the path.
+  /// Makes the next expiry pass examine the version.
   static final long NEXT_PASS = 0;
 
   private final FileMetadataTables files;
@@ -47,47 +45,16 @@ public final class FileVersionRetention {
         : FileVersionRow.NEVER;
   }
 
-  /// If a rule keeps a number of versions, this one may have displaced an older one.
-  long justReplacedDue(FileVersionRow row) {
-    return lifecycle(row.path()).stream().anyMatch(rule -> rule.newerNoncurrentVersions() > 0)
-        ? NEXT_PASS
-        : noncurrentDue(row, 0);
+  /// The most noncurrent versions of a path that a rule may keep regardless of their age.
+  int keptVersions(String path) {
+    return lifecycle(path).stream()
+        .mapToInt(LifecycleRule::newerNoncurrentVersions)
+        .max()
+        .orElse(0);
   }
 
-  /// Reports when each row of a path's history expires.
-  ///
-  /// @param history the newest first
-  void forEachDue(
-      List<FileVersionRow> history, boolean isDeleted, ObjLongConsumer<FileVersionRow> action) {
-    long newer = 0;
-    for (var row : history) {
-      boolean isLatest = isDeleted && row.id() == history.getFirst().id();
-      action.accept(
-          row, isLatest ? latestMarkerDue(row, history.size() == 1) : noncurrentDue(row, newer));
-      newer += row.deleteMarker() ? 0 : 1;
-    }
-  }
-
-  /// Returns the IDs of the expired rows of a path's history, the oldest first.
-  List<Long> expired(List<FileVersionRow> history, boolean isDeleted, Instant now) {
-    var expired = new ArrayDeque<Long>();
-    forEachDue(
-        history,
-        isDeleted,
-        (row, dueMillis) -> {
-          if (dueMillis <= now.toEpochMilli()) {
-            expired.addFirst(row.id());
-          }
-        });
-    if (isDeleted
-        && expired.size() == history.size() - 1
-        && latestMarkerDue(history.getFirst(), true) <= now.toEpochMilli()) {
-      expired.add(history.getFirst().id());
-    }
-    return List.copyOf(expired);
-  }
-
-  private long noncurrentDue(FileVersionRow row, long newer) {
+  /// @param newer the number of later noncurrent versions of the path
+  long noncurrentDue(FileVersionRow row, long newer) {
     var replacedAt = Instant.ofEpochMilli(row.replacedMillis());
     long due =
         historyDue(

@@ -1,10 +1,11 @@
 package io.lumeo.cluster.metadata.files;
 
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
 /// The progress of applying the replica counts of directory rules to existing files. The scan
-/// visits versions by ID, so it also sees those that are added meanwhile.
+/// visits versions and multipart uploads by ID, so it also sees those that are added meanwhile.
 public final class ReplicaCountScan {
   /// The replicas that the data in one segment asks for.
   ///
@@ -28,6 +29,32 @@ public final class ReplicaCountScan {
   public long afterId;
 
   ReplicaCountScan() {}
+
+  /// Applies a rule to the existing files, unless that is in progress.
+  void start(String prefix) {
+    if (prefixes.add(prefix)) {
+      restart();
+    }
+  }
+
+  /// Takes the effective rules of a prefix. A new rule with the count that it would inherit, such
+  /// as that of a versioned bucket, stays in its parent's scan.
+  void onRuleChanged(String prefix, DirectoryStorageRule before, DirectoryStorageRule after) {
+    var demand = demand(before);
+    if (!after.prefix().equals(prefix)) {
+      prefixes.remove(prefix);
+    } else if (demand.wanted == after.redundancy().replicas()) {
+      prefixes.add(prefix);
+    }
+    if (!demand.equals(demand(after))) {
+      restart();
+    }
+  }
+
+  Demand demand(DirectoryStorageRule rule) {
+    int replicas = rule.redundancy().replicas();
+    return new Demand(prefixes.contains(rule.prefix()) ? replicas : 0, replicas);
+  }
 
   void restart() {
     bySegment.clear();
