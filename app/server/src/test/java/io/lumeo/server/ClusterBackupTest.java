@@ -7,8 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.backup.BackupWorkDirectories;
+import io.lumeo.cluster.backup.ClusterBackupKind;
 import io.lumeo.cluster.backup.ClusterBackupLocation;
 import io.lumeo.cluster.files.ClusterFileStore;
 import io.lumeo.cluster.network.ClusterAdminClient;
@@ -16,6 +18,7 @@ import io.lumeo.cluster.network.JoinToken;
 import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.node.LocalCluster;
+import io.lumeo.cluster.node.MasterStateExporter;
 import io.lumeo.cluster.node.NodeSupervisor;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
@@ -24,6 +27,8 @@ import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.ReplicaState;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.Json;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.Nightly;
@@ -32,6 +37,8 @@ import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
@@ -40,12 +47,16 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -56,6 +67,63 @@ class ClusterBackupTest {
 
   @TempDir(factory = TmpfsTempDirFactory.class)
   Path directory;
+
+  @Test
+  void backupStartsAgainAfterALeaderChange() throws Exception {
+    try (var cluster = ClusterFixture.start(directory, 1, 1);
+        var admin = ClusterAdminClient.open(cluster.nodes().credentials());
+        var place =
+            ClusterBackupLocation.of(
+                directory.resolve("backups").toString(),
+                name -> Optional.of("secret").filter(_ -> name.equals("RESTIC_PASSWORD")))) {
+      var random = new Random(1);
+      for (int i = 0; i < 20; i++) { // an image of two parts
+        var value = new byte[15_000];
+        random.nextBytes(value);
+        admin.call(
+            new ClusterFileRequest.ApplyChange(
+                0,
+                new ClusterFileChange.SetProperty(
+                    "p" + i, null, Base64.getEncoder().encodeToString(value))));
+      }
+      place.prepare(null, _ -> {});
+      for (var kind : ClusterBackupKind.values()) {
+        var monitor = new MasterRestartingMonitor(cluster, new AtomicInteger());
+        place.create(kind, admin, monitor);
+        assertThat(monitor.parts()).hasValueGreaterThanOrEqualTo(4);
+      }
+      assertThat(place.readMetadata().state().nodes()).hasSize(1);
+      assertThat(place.openData().metadata().state().nodes()).hasSize(1);
+    }
+  }
+
+  @Test
+  void exportWritesNothingToTheMastersDisk(@TempDir Path otherDisk) throws Exception {
+    try (var cluster = ClusterFixture.start(directory, 1, 2)) {
+      upload(cluster, "notes");
+      var master = cluster.nodes().layout().node("master-1");
+      assertThatThrownBy(
+              () -> MasterStateExporter.export(master, otherDisk, false, false, (_, _) -> {}))
+          .isInstanceOf(StorageException.Busy.class);
+      cluster.nodes().stop("master-1");
+      var before = changeTimes(master.dataDirectory());
+      assertThat(before.keySet()).anyMatch(file -> file.toString().endsWith(".sst"));
+
+      MasterStateExporter.export(
+          master,
+          otherDisk,
+          false,
+          false,
+          (saved, _) -> assertThat(saved.state().files().versionCount()).isOne());
+
+      assertThat(changeTimes(master.dataDirectory())).isEqualTo(before);
+      assertThat(otherDisk).isEmptyDirectory();
+      assertThatThrownBy(() ->
+              MasterStateExporter.export(
+                  master, otherDisk.resolve("missing"), false, false, (_, _) -> {}))
+          .hasMessageContaining("set TMPDIR");
+    }
+  }
 
   @Test
   void mastersRestoredFromOldBackupKeepLaterWrites() throws Exception {
@@ -503,5 +571,37 @@ class ClusterBackupTest {
         new ProcessBuilder(command).directory(in.toFile()).redirectErrorStream(true).start();
     assertThat(process.getInputStream()).isEmpty();
     assertThat(process.waitFor()).isZero();
+  }
+
+  private static Map<Path, Object> changeTimes(Path root) throws IOException {
+    var times = new TreeMap<Path, Object>();
+    try (var files = Files.walk(root)) {
+      for (var file : files.toList()) {
+        times.put(file, Files.getAttribute(file, "unix:ctime"));
+      }
+    }
+    return times;
+  }
+
+  /// Restarts the master before the second part of its image is requested.
+  private record MasterRestartingMonitor(ClusterFixture cluster, AtomicInteger parts)
+      implements ProgressMonitor {
+    @Override
+    public void report(String activity, long done, long total) {}
+
+    @Override
+    public boolean isCancelled() {
+      var caller =
+          StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE).getCallerClass();
+      if (InputStream.class.isAssignableFrom(caller) && parts.incrementAndGet() == 2) {
+        try {
+          cluster.nodes().stop("master-1");
+          cluster.nodes().start("master-1");
+        } catch (IOException e) {
+          throw new UncheckedIOException(e);
+        }
+      }
+      return false;
+    }
   }
 }

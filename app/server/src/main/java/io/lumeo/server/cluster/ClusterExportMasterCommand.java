@@ -70,6 +70,8 @@ public final class ClusterExportMasterCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     MasterStateExporter.export(
         NodeConfiguration.read(file, PeerIdentity.Role.MASTER),
+        Path.of(
+            environment.environment().apply("TMPDIR").orElse(System.getProperty("java.io.tmpdir"))),
         singleMaster,
         includeUnconfirmed,
         this::write);

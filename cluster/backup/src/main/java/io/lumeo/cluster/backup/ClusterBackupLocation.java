@@ -2,6 +2,7 @@ package io.lumeo.cluster.backup;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.network.ClusterAdminClient;
+import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.copies.backup.BackupVersion;
@@ -32,6 +33,9 @@ import org.jspecify.annotations.Nullable;
 /// A restic repository for cluster backups, or one backup in it. For reading, it can also be an
 /// unencrypted backup or a directory of them. Not thread-safe.
 public final class ClusterBackupLocation implements Closeable {
+  private static final System.Logger LOG = System.getLogger(ClusterBackupLocation.class.getName());
+  private static final int MAX_ATTEMPTS = 5;
+
   private record BackupId(ClusterBackupKind kind, String name) {}
 
   private final ObjectStore objects;
@@ -118,7 +122,8 @@ public final class ClusterBackupLocation implements Closeable {
     }
   }
 
-  /// Creates a backup atomically and durably, after [#prepare].
+  /// Creates a backup atomically and durably, after [#prepare]. It starts again if the masters
+  /// abort it, which a leader change does while their state is being read.
   ///
   /// @throws io.lumeo.cluster.protocol.ClusterException `REFUSED` while another data backup is
   ///   running, `BUSY` if a volume cannot be flushed
@@ -127,10 +132,19 @@ public final class ClusterBackupLocation implements Closeable {
   public ClusterBackupSummary create(
       ClusterBackupKind kind, ClusterAdminClient admin, ProgressMonitor progress)
       throws IOException {
-    return switch (kind) {
-      case METADATA -> MasterMetadataArchive.create(admin, repository(), progress);
-      case DATA -> DataBackupWriter.create(admin, repository(), progress);
-    };
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return switch (kind) {
+          case METADATA -> MasterMetadataArchive.create(admin, repository(), progress);
+          case DATA -> DataBackupWriter.create(admin, repository(), progress);
+        };
+      } catch (ClusterException e) {
+        if (e.code() != ClusterException.Code.STALE || attempt == MAX_ATTEMPTS) {
+          throw e;
+        }
+        LOG.log(System.Logger.Level.WARNING, "the masters aborted the backup; starting it again");
+      }
+    }
   }
 
   /// Writes the given state as a metadata archive, after [#prepare].

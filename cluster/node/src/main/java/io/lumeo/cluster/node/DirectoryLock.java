@@ -33,14 +33,30 @@ public final class DirectoryLock implements Closeable {
         FileChannel.open(
             directory.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     try {
-      if (!tryLock(channel)) {
-        throw new StorageException.Busy(
-            "%s is in use by another process (PID in %s); stop that process first"
-                .formatted(directory, directory.resolve("pid")));
-      }
+      lock(channel, directory, false);
       return new DirectoryLock(
           channel,
           Files.writeString(directory.resolve("pid"), ProcessHandle.current().pid() + "\n"));
+    } catch (IOException e) {
+      channel.close();
+      throw e;
+    }
+  }
+
+  /// Keeps others from acquiring the lock. It writes nothing, so the disk may be full or read-only.
+  ///
+  /// @throws StorageException.Busy if the lock is held
+  static Closeable acquireForReading(Path directory) throws IOException {
+    if (Files.notExists(directory.resolve("lock"))) {
+      return () -> {}; // no node has run here
+    }
+    try (var trusted = TrustedDirectory.open(directory)) {
+      trusted.requireOwnedByCaller();
+    }
+    var channel = FileChannel.open(directory.resolve("lock"));
+    try {
+      lock(channel, directory, true);
+      return channel;
     } catch (IOException e) {
       channel.close();
       throw e;
@@ -64,9 +80,17 @@ public final class DirectoryLock implements Closeable {
         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
   }
 
-  private static boolean tryLock(FileChannel channel) throws IOException {
+  private static void lock(FileChannel channel, Path directory, boolean shared) throws IOException {
+    if (!tryLock(channel, shared)) {
+      throw new StorageException.Busy(
+          "%s is in use by another process (PID in %s); stop that process first"
+              .formatted(directory, directory.resolve("pid")));
+    }
+  }
+
+  private static boolean tryLock(FileChannel channel, boolean shared) throws IOException {
     try {
-      return channel.tryLock() != null;
+      return channel.tryLock(0, Long.MAX_VALUE, shared) != null;
     } catch (OverlappingFileLockException _) {
       return false; // another node in this process has it
     }

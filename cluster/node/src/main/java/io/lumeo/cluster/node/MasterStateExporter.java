@@ -5,8 +5,13 @@ import io.lumeo.cluster.backup.MasterBackupContents;
 import io.lumeo.cluster.network.ConsensusProvider;
 import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.node.rocksdb.RocksDbStateMachine;
+import io.lumeo.cluster.node.rocksdb.RocksDbStore;
+import io.lumeo.common.DurableFiles;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -24,8 +29,9 @@ public final class MasterStateExporter {
 
   private MasterStateExporter() {}
 
-  /// Leaves the master's state unchanged.
+  /// Only reads the master's directory, whose disk may be full or read-only.
   ///
+  /// @param temporaryDirectory holds the changes to files since the master's last snapshot
   /// @param singleMaster whether a restore begins with this master as the only member
   /// @param includeUnconfirmed see [ConsensusProvider#readOffline]
   /// @throws StorageException.Busy if the master runs
@@ -33,13 +39,16 @@ public final class MasterStateExporter {
   /// @throws StorageException.Damaged if its log or snapshot is damaged
   public static void export(
       NodeConfiguration master,
+      Path temporaryDirectory,
       boolean singleMaster,
       boolean includeUnconfirmed,
       Destination destination)
       throws IOException {
     var cluster = NodeCredentials.load(master.certificates()).clusterUuid();
-    try (var _ = DirectoryLock.acquire(master.dataDirectory());
-        var stored = RocksDbStateMachine.create(master.raftDirectory(), cluster, _ -> {})) {
+    var work = createWorkDirectory(temporaryDirectory);
+    try (var _ = (Closeable) () -> DurableFiles.deleteRecursively(work);
+        var _ = DirectoryLock.acquireForReading(master.dataDirectory());
+        var stored = RocksDbStateMachine.of(RocksDbStore.temporary(work))) {
       var machine = stored.machine();
       var log =
           MasterBootstrap.consensus()
@@ -59,6 +68,17 @@ public final class MasterStateExporter {
           log.unconfirmedEntries());
     } catch (UncheckedIOException e) {
       throw e.getCause();
+    }
+  }
+
+  private static Path createWorkDirectory(Path parent) throws StorageException {
+    try {
+      return Files.createTempDirectory(parent, "lumeo-export-");
+    } catch (IOException e) {
+      throw new StorageException.Failed(
+          "cannot create a temporary directory (%s); set TMPDIR to a writable directory with free space"
+              .formatted(e.getMessage()),
+          e);
     }
   }
 }

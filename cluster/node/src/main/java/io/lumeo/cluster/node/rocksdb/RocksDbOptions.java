@@ -1,14 +1,19 @@
 package io.lumeo.cluster.node.rocksdb;
 
 import io.lumeo.block.StorageException;
+import java.util.List;
+import java.util.Properties;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
+import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.CompressionType;
+import org.rocksdb.DBOptions;
 import org.rocksdb.IndexType;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.LRUCache;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
+import org.rocksdb.TablePropertiesCollectorFactory;
 import org.rocksdb.WriteOptions;
 
 /// The native configuration of a [RocksDbStore], with the reasons for overriding the defaults.
@@ -17,6 +22,10 @@ final class RocksDbOptions implements AutoCloseable {
   private static final long CACHE_BYTES = 512 << 20;
 
   private static final int FILTER_BITS_PER_KEY = 10;
+
+  /// A scan steps over deleted keys until they are compacted, which by default only later writes
+  /// cause. A run of this many is flushed once a scan has met it, and compacted once it is flushed.
+  private static final int TOMBSTONE_RUN = 10_000;
 
   /// The Raft log is the write-ahead log.
   final WriteOptions write = new WriteOptions().setDisableWAL(true);
@@ -51,7 +60,7 @@ final class RocksDbOptions implements AutoCloseable {
             .setFilterPolicy(filter)
             .setIndexType(IndexType.kTwoLevelIndexSearch)
             .setPartitionFilters(true);
-    return new Options()
+    return withTombstoneCompaction()
         .setTableFormatConfig(tables)
         .setCompressionType(CompressionType.LZ4_COMPRESSION)
         // A large write-back would delay the flushes of the Raft log.
@@ -65,6 +74,20 @@ final class RocksDbOptions implements AutoCloseable {
         .setMaxLogFileSize(1 << 20)
         .setKeepLogFileNum(2)
         .setStatsDumpPeriodSec(0);
+  }
+
+  private static Options withTombstoneCompaction() {
+    var settings = new Properties(); // the Java API has no setter for this one
+    settings.setProperty("memtable_op_scan_flush_trigger", String.valueOf(TOMBSTONE_RUN));
+    try (var database = new DBOptions();
+        var family = ColumnFamilyOptions.getColumnFamilyOptionsFromProps(settings);
+        var collector =
+            TablePropertiesCollectorFactory.NewCompactOnDeletionCollectorFactory(
+                TOMBSTONE_RUN, TOMBSTONE_RUN * 9L / 10, 0)) {
+      var options = new Options(database, family);
+      options.setTablePropertiesCollectorFactory(List.of(collector));
+      return options;
+    }
   }
 
   @Override

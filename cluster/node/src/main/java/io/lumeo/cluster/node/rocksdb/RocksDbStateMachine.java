@@ -27,10 +27,14 @@ public record RocksDbStateMachine(MasterStateMachine machine, RocksDbStore store
   /// @throws IOException if RocksDB cannot be loaded
   public static RocksDbStateMachine create(
       Path raftDirectory, String clusterUuid, Consumer<Throwable> onFailure) throws IOException {
-    var store =
+    return of(
         new RocksDbStore(
             raftDirectory.resolve(clusterUuid).resolve(ConsensusProvider.WORK_DIRECTORY),
-            onFailure);
+            onFailure));
+  }
+
+  /// Creates an empty state that owns an empty store.
+  public static RocksDbStateMachine of(RocksDbStore store) {
     return new RocksDbStateMachine(
         new MasterStateMachine(
             new ClusterState(ExtentGeometry.STANDARD, MetadataLimits.STANDARD, store)),

@@ -85,6 +85,7 @@ public final class RocksDbStore implements KeyValueStore, Closeable {
   private final Set<View> snapshots = ConcurrentHashMap.newKeySet();
   private volatile View live = new View(null, null);
   private boolean isClosed;
+  private boolean usesSymbolicLinks;
 
   /// Creates an empty store.
   ///
@@ -96,6 +97,17 @@ public final class RocksDbStore implements KeyValueStore, Closeable {
     this.damageMarker = directory.resolve("damaged");
     this.onFailure = onFailure;
     this.options = RocksDbOptions.create();
+  }
+
+  /// Creates an empty store for short use, on any file system. It only reads the checkpoint that it
+  /// restores, which must outlive it, and takes space only for later changes.
+  ///
+  /// @throws StorageException.Unsupported if the native library cannot be loaded
+  public static RocksDbStore temporary(Path directory) throws IOException {
+    var store = new RocksDbStore(directory, _ -> {}); // the failing call also throws
+    store.usesSymbolicLinks = true;
+    store.options.existing.setDisableAutoCompactions(true);
+    return store;
   }
 
   @Override
@@ -339,10 +351,12 @@ public final class RocksDbStore implements KeyValueStore, Closeable {
     try (var files = Files.newDirectoryStream(checkpoint, STATE_FILES)) {
       for (var file : files) {
         var copy = database.resolve(file.getFileName());
-        if (file.toString().endsWith(".sst")) {
-          Files.createLink(copy, file);
-        } else {
+        if (!file.toString().endsWith(".sst")) {
           Files.write(copy, read(file));
+        } else if (usesSymbolicLinks) {
+          Files.createSymbolicLink(copy, file.toAbsolutePath());
+        } else {
+          Files.createLink(copy, file);
         }
       }
     }

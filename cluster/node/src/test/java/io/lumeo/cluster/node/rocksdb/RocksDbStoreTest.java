@@ -2,12 +2,15 @@ package io.lumeo.cluster.node.rocksdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.metadata.kv.KeyValueReader;
 import io.lumeo.cluster.metadata.kv.KeyValueStore;
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +18,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -152,6 +156,36 @@ class RocksDbStoreTest extends KeyValueStoreContract {
     }
     assertThat(store.scan(new byte[0], new byte[] {2}, 10)).hasSize(2);
     assertThat(store.diskUsage().sizeBytes()).isPositive();
+  }
+
+  /// RocksDB's issues 13120 and 13308: by default, tombstones stay in an idle database.
+  @Test
+  void runOfTombstonesIsCompactedOnceAScanHasMetIt() throws IOException {
+    var keys =
+        IntStream.range(0, 12_000).mapToObj(i -> ByteBuffer.allocate(4).putInt(i).array()).toList();
+    keys.forEach(key -> store.put(key, key));
+    store.restore(checkpoint());
+    long fullBytes = store.diskUsage().sizeBytes();
+    keys.forEach(store::delete);
+
+    assertThat(store.scan(new byte[0], KEY, 1)).isEmpty();
+    // One write schedules the flush, and the next starts it.
+    store.put(KEY, KEY);
+    store.put(KEY, KEY);
+
+    await().atMost(TestTimeouts.HANG).until(() -> store.diskUsage().sizeBytes() < fullBytes / 10);
+  }
+
+  @Test
+  void temporaryStoreLeavesItsCheckpointIntact() throws IOException {
+    var checkpoint = checkpoint();
+    try (var temporary = RocksDbStore.temporary(directory.resolve("temporary"))) {
+      temporary.restore(checkpoint);
+      assertThat(temporary.get(KEY)).isEqualTo(store.get(KEY));
+      temporary.delete(KEY);
+      assertThat(temporary.get(KEY)).isNull();
+    }
+    store.verify(checkpoint);
   }
 
   @Test
