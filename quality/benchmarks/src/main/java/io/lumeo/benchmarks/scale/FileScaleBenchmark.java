@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -57,17 +58,28 @@ final class FileScaleBenchmark {
             .toList();
     var results = new ArrayList<BenchmarkResult>();
     var baselineMillis = new HashMap<String, Double>();
-    for (int files : sizes) {
-      try (var cluster = new FileScaleCluster(root, scratch)) {
-        results.addAll(
-            new FileScaleBenchmark(cluster, files, baselineMillis)
-                .measure(files == sizes.getLast()));
+    // Generating takes long, and measurements are comparable only if they are close in time.
+    var clusters = new ArrayDeque<FileScaleCluster>();
+    try {
+      for (int files : sizes) {
+        clusters.add(new FileScaleCluster(root, scratch.resolve("files-" + files)));
+        results.addAll(new FileScaleBenchmark(clusters.getLast(), files, baselineMillis).seed());
+      }
+      for (int files : sizes) {
+        try (var cluster = clusters.remove()) {
+          results.addAll(
+              new FileScaleBenchmark(cluster, files, baselineMillis).measure(clusters.isEmpty()));
+        }
+      }
+    } finally {
+      for (var unmeasured : clusters) {
+        unmeasured.close();
       }
     }
     return results;
   }
 
-  private List<BenchmarkResult> measure(boolean withS3) throws IOException, InterruptedException {
+  private List<BenchmarkResult> seed() throws IOException {
     long startNanos = System.nanoTime();
     long bytes = cluster.seed(files);
     report(
@@ -76,6 +88,10 @@ final class FileScaleBenchmark {
             .formatted(bytes / files, millisSince(startNanos) / 1000),
         bytes / MIB,
         " MiB");
+    return results;
+  }
+
+  private List<BenchmarkResult> measure(boolean withS3) throws IOException, InterruptedException {
     cluster.startMaster();
     measureRestart();
 

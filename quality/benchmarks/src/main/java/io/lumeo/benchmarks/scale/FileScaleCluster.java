@@ -47,9 +47,9 @@ final class FileScaleCluster implements AutoCloseable {
   private final SequencedMap<String, BenchmarkSubprocess> running = new LinkedHashMap<>();
 
   /// Creates the cluster without starting it.
-  FileScaleCluster(Path root, Path scratch) throws IOException {
+  FileScaleCluster(Path root, Path directory) throws IOException {
     lumeo = root.resolve("bin/lumeo").toString();
-    directory = scratch.resolve("files");
+    this.directory = directory;
     layout =
         LocalCluster.create(
                 new ClusterAdminDirectory(directory),
