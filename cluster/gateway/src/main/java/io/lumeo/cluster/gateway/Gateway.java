@@ -492,7 +492,7 @@ public final class Gateway implements RpcHandler {
             // A missing grant would look like a revocation.
             return ClusterException.failure(
                 Code.BUSY,
-                "the masters are in safe mode, and may not know all volumes; see 'lumeo cluster status'");
+                "the masters are in safe mode, and may not know all volumes; check the cluster's status");
           }
           page.volumes().stream()
               .filter(volume -> !volume.trashed() && !VolumeInfo.isIncompleteCopy(volume.tags()))
