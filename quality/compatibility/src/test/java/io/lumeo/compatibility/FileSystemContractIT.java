@@ -4,6 +4,7 @@ import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.common.json.Json;
 import io.lumeo.compatibility.lvm.LvmGuest;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.Nightly;
 import io.lumeo.testing.rig.CephTestCluster;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -39,6 +40,7 @@ class FileSystemContractIT {
   }
 
   @Test
+  @Nightly
   void ceph() throws IOException {
     try (var rig = CephTestCluster.start(scratch.resolve("c"))) {
       var host = new HashMap<>(rig.options());
