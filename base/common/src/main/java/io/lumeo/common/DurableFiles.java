@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.Objects;
 
 /// File operations whose result survives a power failure once they have returned.
 public final class DurableFiles {
@@ -36,7 +37,10 @@ public final class DurableFiles {
   /// @throws IOException if the rename or the directory sync fails
   public static void rename(Path from, Path to) throws IOException {
     Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-    syncParentDirectory(from);
+    syncParentDirectory(to);
+    if (!Objects.equals(from.getParent(), to.getParent())) {
+      syncParentDirectory(from);
+    }
   }
 
   /// Syncs the directory of a file. Without this, a power failure may undo the file's creation or
