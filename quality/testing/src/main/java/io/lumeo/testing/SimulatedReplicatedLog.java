@@ -4,6 +4,7 @@ import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.LoopCaller;
+import io.lumeo.cluster.protocol.RaftVoters;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.ReplicatedLog.RaftMember;
 import io.lumeo.cluster.protocol.ReplicatedLog.StateMachine;
@@ -260,8 +261,8 @@ public final class SimulatedReplicatedLog {
     }
 
     @Override
-    public List<RaftMember> voters() {
-      return known;
+    public RaftVoters voters() {
+      return new RaftVoters(known, List.of());
     }
 
     @Override

@@ -12,7 +12,6 @@ import java.nio.file.Path;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
-import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.util.AtomicFileOutputStream;
 import org.apache.ratis.util.ProtoUtils;
@@ -44,12 +43,10 @@ final class RaftMembership {
 
   /// Reads the last configuration that Ratis has stored, or else the initial members.
   static List<RaftMember> readLatest(Path directory, String cluster) throws IOException {
-    var file = directory.resolve(cluster).resolve("current/raft-meta.conf");
-    if (Files.notExists(file)) {
-      return readInitial(directory);
-    }
-    var entry = LogEntryProto.parseFrom(Files.readAllBytes(file)).getConfigurationEntry();
-    return fromPeers(ProtoUtils.toRaftPeers(entry.getPeersList()));
+    var entry = new RaftConfigurationFile(directory.resolve(cluster)).read();
+    return entry.isEmpty()
+        ? readInitial(directory)
+        : fromPeers(ProtoUtils.toRaftPeers(entry.get().getConfigurationEntry().getPeersList()));
   }
 
   /// Rejects values that Ratis would treat as a bug, which stops the leader. May block on a DNS

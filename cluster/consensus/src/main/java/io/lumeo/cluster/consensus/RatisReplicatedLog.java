@@ -7,6 +7,7 @@ import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.RaftVoters;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -134,7 +135,13 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
     catchUp =
         new FollowerCatchUpTracker(
             RatisSettings.retainedEntries(settings.maxLogBytes()), System::nanoTime);
-    machine = new RatisStateMachineAdapter(applier, state, staging, new RaftEventHandler());
+    machine =
+        new RatisStateMachineAdapter(
+            applier,
+            state,
+            staging,
+            new RaftConfigurationFile(groupDirectory),
+            new RaftEventHandler());
     verifier =
         new CheckpointVerifier(
             groupDirectory, machine::latestCheckpoint, state, InstantSource.system());
@@ -249,11 +256,11 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
   }
 
   @Override
-  public List<RaftMember> voters() {
+  public RaftVoters voters() {
     var configuration = division.getRaftConf();
-    return configuration.getPreviousPeers().isEmpty()
-        ? router.members(configuration.getCurrentPeers())
-        : List.of();
+    return new RaftVoters(
+        router.members(configuration.getCurrentPeers()),
+        router.members(configuration.getPreviousPeers()));
   }
 
   @Override

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -69,13 +70,19 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
   private final ReplicatedLog.StateMachine state;
   private final RaftEventListener listener;
   private final SnapshotStagingDirectory staging;
+  private final RaftConfigurationFile configurationFile;
   private final RaftSnapshotStorage snapshots = new RaftSnapshotStorage();
+
+  /// The last configuration entry, until it is known to be in its file. Guarded by `this`.
+  private @Nullable LogEntryProto unsavedConfiguration;
 
   RatisStateMachineAdapter(
       ApplyThread applier,
       ReplicatedLog.StateMachine state,
       SnapshotStagingDirectory staging,
+      RaftConfigurationFile configurationFile,
       RaftEventListener listener) {
+    this.configurationFile = configurationFile;
     this.staging = staging;
     this.applier = applier;
     this.state = state;
@@ -136,6 +143,24 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
     var _ = applier.submitEntry(0, _ -> updateLastAppliedTermIndex(term, index));
   }
 
+  @Override
+  public synchronized void notifyConfigurationChanged(
+      long term, long index, RaftConfigurationProto configuration) {
+    unsavedConfiguration =
+        LogEntryProto.newBuilder()
+            .setTerm(term)
+            .setIndex(index)
+            .setConfigurationEntry(configuration)
+            .build();
+  }
+
+  private synchronized void saveConfiguration() throws IOException {
+    if (unsavedConfiguration != null) {
+      configurationFile.write(unsavedConfiguration);
+      unsavedConfiguration = null;
+    }
+  }
+
   /// Signals failure with an invalid index: after an exception, Ratis would not reply to the
   /// request, and would accept no other until it timed out.
   @Override
@@ -164,6 +189,7 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
             return getLastAppliedTermIndex();
           });
     }
+    saveConfiguration();
     snapshots.publish(last);
     return last.getIndex();
   }
@@ -172,6 +198,7 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
   @Override
   public synchronized void pause() {
     try {
+      saveConfiguration();
       staging.forceAll();
     } catch (IOException e) {
       throw new UncheckedIOException(e);

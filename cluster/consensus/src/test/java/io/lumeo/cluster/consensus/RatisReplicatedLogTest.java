@@ -8,6 +8,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.RaftVoters;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.TestTimeouts;
@@ -60,7 +61,8 @@ class RatisReplicatedLogTest {
       assertThat(group.awaitConvergence("two")).containsSubsequence("one", "two");
       assertThat(group.leader().ask(ReplicatedLog::status).members())
           .isEqualTo(group.members("a", "b", "c"));
-      assertThat(group.leader().ask(ReplicatedLog::voters)).isEqualTo(group.members("a", "b", "c"));
+      assertThat(group.leader().ask(ReplicatedLog::voters))
+          .isEqualTo(new RaftVoters(group.members("a", "b", "c"), List.of()));
       assertThat(until(() -> hintOfAFollower(group))).endsWith(".example:9000");
     }
   }
@@ -283,6 +285,26 @@ class RatisReplicatedLogTest {
       new RaftDirectoryManifest(group.directory("a")).clear();
       Files.writeString(file, "");
       assertThatThrownBy(() -> group.start("a")).isInstanceOf(StorageException.Damaged.class);
+    }
+  }
+
+  /// With only its initial members, `a` would form a group of its own.
+  @Test
+  void emptiedConfigurationFileIsRewrittenBeforeItsEntryLeavesTheLog() throws IOException {
+    try (var group = new RatisTestCluster(directory, "a")) {
+      group.start("b");
+      group.callLeader(log -> log.reconfigure(group.members("a", "b")));
+      group.commit("joined", SMALL);
+      group.awaitConvergence("joined");
+      Files.writeString(files(group.directory("a"), "raft-meta.conf").getFirst(), "");
+      for (long bytes = 0; bytes < 2 * RatisTestCluster.MAX_LOG_BYTES; bytes += LARGE) {
+        group.commit("filler", LARGE);
+      }
+      group.stop("b");
+      group.stop("a");
+
+      assertThat(group.start("a").ask(ReplicatedLog::status).members())
+          .isEqualTo(group.members("a", "b"));
     }
   }
 

@@ -7,6 +7,7 @@ import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ClusterMetadataCommandCodec;
 import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterRequest;
@@ -92,6 +93,15 @@ public final class MasterFixture {
   public void addDatanode(String node) {
     network.listen(node, loop, (_, request) -> answer(node, request));
     await(term.commit(new ClusterMetadataCommand.ReportDatanode(status(node, 1), 0, List.of())));
+  }
+
+  /// Adds a fake master that names this one as its leader.
+  public void addFollower(String node) {
+    network.listen(
+        node,
+        loop,
+        (_, _) ->
+            CompletableFuture.completedFuture(new ClusterAdminRequest.LeaderReply(node, "m")));
   }
 
   public void jumpDays(long days) {

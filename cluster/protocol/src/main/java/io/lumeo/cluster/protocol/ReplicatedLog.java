@@ -41,9 +41,8 @@ public interface ReplicatedLog {
 
   RaftStatus status();
 
-  /// Returns the voting members known to this master. Empty during a membership change, when two
-  /// majorities are required.
-  List<RaftMember> voters();
+  /// Returns the voting members known to this master.
+  RaftVoters voters();
 
   /// Changes the membership.
   CompletableFuture<Ack> reconfigure(List<RaftMember> members);

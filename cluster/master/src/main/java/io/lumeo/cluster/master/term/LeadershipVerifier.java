@@ -2,6 +2,7 @@ package io.lumeo.cluster.master.term;
 
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
+import io.lumeo.cluster.protocol.RaftVoters;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.ReplicatedLog.RaftMember;
 import java.time.Duration;
@@ -62,20 +63,19 @@ final class LeadershipVerifier {
 
   private final class ProbeRound {
     private final List<CompletableFuture<Ack>> readers;
-    private final List<RaftMember> voters;
+    private final RaftVoters voters;
     private final List<RaftMember> agreed = new ArrayList<>();
     private int outstanding;
     private boolean ended;
 
-    ProbeRound(List<CompletableFuture<Ack>> readers, List<RaftMember> voters) {
+    ProbeRound(List<CompletableFuture<Ack>> readers, RaftVoters voters) {
       this.readers = readers;
       this.voters = voters;
     }
 
     void begin() {
-      var self = voters.stream().filter(voter -> voter.node().equals(node)).findAny();
-      if (self.isEmpty() || voters.size() == 1) {
-        end(self.isPresent());
+      if (allFollowers().isEmpty()) {
+        end(isQuorumWith(List.of()));
         return;
       }
       var targets = followers();
@@ -95,17 +95,26 @@ final class LeadershipVerifier {
 
     private List<RaftMember> followers() {
       if (fastestFollowers.isEmpty()
-          || !voters.containsAll(fastestFollowers)
+          || !isQuorumWith(fastestFollowers)
           || term.hasElapsed(FULL_PROBE_INTERVAL, lastFullProbeNanos)) {
         lastFullProbeNanos = term.nanos();
-        return voters.stream().filter(voter -> !voter.node().equals(node)).toList();
+        return allFollowers();
       }
       return fastestFollowers;
     }
 
+    private List<RaftMember> allFollowers() {
+      return voters.all().stream().filter(voter -> !voter.node().equals(node)).toList();
+    }
+
+    /// This master counts only where it is a member.
+    private boolean isQuorumWith(List<RaftMember> followers) {
+      return voters.isQuorum(voter -> voter.node().equals(node) || followers.contains(voter));
+    }
+
     private void onReply() {
       outstanding--;
-      boolean majority = 1 + agreed.size() > voters.size() / 2;
+      boolean majority = isQuorumWith(agreed);
       if (!ended && (majority || outstanding == 0)) {
         fastestFollowers = majority ? List.copyOf(agreed) : List.of();
         end(majority);
@@ -132,22 +141,19 @@ final class LeadershipVerifier {
 
     /// Races with the log entry, which waits for disks and snapshots, and which reports a failure.
     private void probeAgain() {
-      var confirmed =
-          new ArrayList<>(voters.stream().filter(voter -> voter.node().equals(node)).toList());
-      for (var follower : voters) {
-        if (!follower.node().equals(node)) {
-          term.onComplete(
-              term.call(follower.address(), PROBE, SECOND_PROBE_TIMEOUT),
-              reply -> {
-                if (confirms(follower, reply)) {
-                  confirmed.add(follower);
-                  if (confirmed.size() > voters.size() / 2 && isStillLeader()) {
-                    succeed();
-                  }
+      var confirmed = new ArrayList<RaftMember>();
+      for (var follower : allFollowers()) {
+        term.onComplete(
+            term.call(follower.address(), PROBE, SECOND_PROBE_TIMEOUT),
+            reply -> {
+              if (confirms(follower, reply)) {
+                confirmed.add(follower);
+                if (isQuorumWith(confirmed) && isStillLeader()) {
+                  succeed();
                 }
-              },
-              _ -> {});
-        }
+              }
+            },
+            _ -> {});
       }
     }
 
