@@ -721,6 +721,10 @@
             <useModulePath>false</useModulePath>
             <classesDirectory>${project.build.outputDirectory}</classesDirectory>
             <argLine>@{argLine} ${tests.jvm}</argLine>
+            <environmentVariables>
+              <!-- The tests start thousands of short processes, which would spend a third of their CPU time on C2. -->
+              <LUMEO_JAVA_OPTIONS>${tests.compiler}</LUMEO_JAVA_OPTIONS>
+            </environmentVariables>
           </configuration>
         </plugin>
         <plugin>

@@ -6,6 +6,7 @@ import io.lumeo.compatibility.lvm.LvmGuest;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.rig.CephTestCluster;
+import io.lumeo.testing.rig.Launcher;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -70,7 +71,9 @@ class FileSystemContractIT {
               "LVM",
               "here:vg/thin/",
               script ->
-                  guest.rig.shell("cd /run/work; export LUMEO_CONFIG=$PWD/lvm.yaml\n" + script))
+                  guest.rig.shell(
+                      "cd /run/work; export LUMEO_CONFIG=$PWD/lvm.yaml %s='%s'\n%s"
+                          .formatted(Launcher.OPTIONS_VARIABLE, Launcher.SHORT_LIVED, script)))
           .run();
     }
   }
