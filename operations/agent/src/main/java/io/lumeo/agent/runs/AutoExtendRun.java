@@ -189,7 +189,11 @@ public final class AutoExtendRun {
       }
       case AutoExtendDecision.Grow grow -> extend(item, grow);
       case AutoExtendDecision.AddDevices add -> addDevices(item, add);
-      case AutoExtendDecision.Blocked blocked -> blocked(item, blocked);
+      case AutoExtendDecision.Blocked blocked -> {
+        if (!resumeInterruptedGrowth(item)) {
+          blocked(item, blocked);
+        }
+      }
       case AutoExtendDecision.Delegated delegated -> delegated(item, delegated);
     }
   }
@@ -289,6 +293,18 @@ public final class AutoExtendRun {
     }
   }
 
+  /// An interrupted extension may have taken the last step and left it unused.
+  ///
+  /// @return whether the file system has grown, or its failure to grow is the reported problem
+  private boolean resumeInterruptedGrowth(AutoExtendCandidate item) throws IOException {
+    if (!item.facts().health().isOk()) {
+      return false;
+    }
+    return finishFileSystem(item)
+        ? context.isDry() || !stillNeedsGrowth(item)
+        : halfGrown.contains(item.name());
+  }
+
   private void blocked(AutoExtendCandidate item, AutoExtendDecision.Blocked blocked)
       throws IOException {
     forbidden += blocked.missingBytes() == 0 ? 1 : 0;
@@ -378,16 +394,18 @@ public final class AutoExtendRun {
   }
 
   /// Finishes the growth of a volume that is larger than its file system.
-  private void finishFileSystem(AutoExtendCandidate item) throws IOException {
+  ///
+  /// @return whether the file system may now be larger than `item` says
+  private boolean finishFileSystem(AutoExtendCandidate item) throws IOException {
     var gap = item.facts().sizeBytes() - item.facts().usage().sizeBytes();
     if (!item.growsFileSystem()
         || wasFilled(item)
         || gap <= item.facts().sizeBytes() / SUSPICIOUS_PART) {
       halfGrown.remove(item.name());
-      return;
+      return false;
     }
     if (!suspected.tryAcquire(item.name(), now)) {
-      return;
+      return false;
     }
     var reason = item.name() + " is larger than its file system";
     var change = new Change.GrowFileSystem(item.uuid());
@@ -395,10 +413,12 @@ public final class AutoExtendRun {
     try {
       if (context.system().plan(change).isEmpty() || fill(item, reason)) {
         halfGrown.remove(item.name());
+        return true;
       }
     } catch (StorageSystemException failure) {
       context.report(
           EXTENSION_FAILED, item.name(), "%s, and %s".formatted(reason, failure.getMessage()));
     }
+    return false;
   }
 }

@@ -574,6 +574,21 @@ class AutoExtendRunTest {
   }
 
   @Test
+  void fullFileSystemGrowsIntoAVolumeThatHasReachedItsMaximum() throws Exception {
+    var raw = system.thickVolume("vg0", "raw", 10 * GIB);
+    system.write(raw, 9 * GIB);
+    system.apply(
+        system.plan(new Change.ExtendVolume(raw, 30 * GIB, Change.FileSystemResize.LEAVE)),
+        ProgressMonitor.none());
+
+    grow(HOME);
+
+    var grown = system.inventory().volume(raw).orElseThrow();
+    assertThat(grown.fileSystem().usage().sizeBytes()).isEqualTo(30 * GIB);
+    assertThat(problems()).isEmpty();
+  }
+
+  @Test
   void partlyGrownVolumeRemainsAProblem() throws Exception {
     var raw = system.thickVolume("vg0", "raw", 10 * GIB);
     system.apply(
