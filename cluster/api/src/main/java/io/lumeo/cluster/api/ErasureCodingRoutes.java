@@ -13,11 +13,15 @@ import java.util.List;
 public record ErasureCodingRoutes(BlockingClusterClient calls) {
   private static final int PAGE_FILES = 1000;
 
+  /// Bounds the work of one request if few files are unhealthy. Each query scans a few thousand.
+  static final int MAX_QUERIES_PER_PAGE = 200;
+
   /// The files with missing data. Repair starts automatically.
   ///
   /// @param rebuildable files with missing fragments that can be rebuilt from the others
   /// @param unavailable files, erasure-coded or not, that currently cannot be read or rebuilt
-  /// @param next the `after` value for the next page; 0 on the last page
+  /// @param next the `after` value for the next page; 0 on the last page. An earlier page may be
+  ///   empty
   record RecoverabilityReport(
       List<ClusterFileHealth> rebuildable, List<ClusterFileHealth> unavailable, long next) {}
 
@@ -62,10 +66,11 @@ public record ErasureCodingRoutes(BlockingClusterClient calls) {
     return calls.callLeader(new ClusterFileRequest.RepairFragment(pid));
   }
 
-  private RecoverabilityReport recoverable(long after) throws IOException {
+  RecoverabilityReport recoverable(long after) throws IOException {
     var rebuildable = new ArrayList<ClusterFileHealth>();
     var unavailable = new ArrayList<ClusterFileHealth>();
     long next = after;
+    int queries = 0;
     do {
       var page = calls.callLeader(new ClusterFileRequest.ListUnhealthyFiles(next));
       for (var file : page.files()) {
@@ -76,7 +81,9 @@ public record ErasureCodingRoutes(BlockingClusterClient calls) {
         }
       }
       next = page.next();
-    } while (next != 0 && rebuildable.size() + unavailable.size() < PAGE_FILES);
+    } while (next != 0
+        && ++queries < MAX_QUERIES_PER_PAGE
+        && rebuildable.size() + unavailable.size() < PAGE_FILES);
     return new RecoverabilityReport(rebuildable, unavailable, next);
   }
 }
