@@ -95,15 +95,15 @@ public final class TestExports implements NbdExportProvider {
         return ioLimits.getOrDefault(name, IoLimits.NONE);
       }
 
-      /// The export named `told` has a context that flags every odd byte.
+      /// The export named `with-contexts` has a context that flags every odd byte.
       @Override
       public @Nullable NbdMetadataContext context(String context) {
-        return name.equals("told") && context.equals("test:odd") ? TestExports::odd : null;
+        return name.equals("with-contexts") && context.equals("test:odd") ? TestExports::odd : null;
       }
 
       @Override
       public List<String> contexts() {
-        return name.equals("told") ? List.of("test:") : List.of();
+        return name.equals("with-contexts") ? List.of("test:") : List.of();
       }
 
       @Override

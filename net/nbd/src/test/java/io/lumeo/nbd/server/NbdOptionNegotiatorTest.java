@@ -194,17 +194,18 @@ class NbdOptionNegotiatorTest {
 
   @Test
   void anExportMayHaveContextsOfItsOwn() {
-    var withContexts = TestExports.of("told", new MemoryDevice(5));
+    var withContexts = TestExports.of("with-contexts", new MemoryDevice(5));
     negotiator =
         new NbdOptionNegotiator(
             withContexts, NbdLimits.DEFAULT, NbdTlsState.UNAVAILABLE, () -> false);
     negotiator.acceptClientFlags(3);
     structured();
-    ask(NbdProtocol.OPT_LIST_META_CONTEXT, RawNbdClient.contexts("told"));
-    ask(NbdProtocol.OPT_LIST_META_CONTEXT, RawNbdClient.contexts("told", "test:"));
+    ask(NbdProtocol.OPT_LIST_META_CONTEXT, RawNbdClient.contexts("with-contexts"));
+    ask(NbdProtocol.OPT_LIST_META_CONTEXT, RawNbdClient.contexts("with-contexts", "test:"));
     ask(
         NbdProtocol.OPT_SET_META_CONTEXT,
-        RawNbdClient.contexts("told", "test:odd", "test:none", "base:allocation", "test:odd"));
+        RawNbdClient.contexts(
+            "with-contexts", "test:odd", "test:none", "base:allocation", "test:odd"));
     assertThat(replies())
         .containsExactly(
             new Reply(9, NbdProtocol.REP_META_CONTEXT, "\0\0\0\0test:"),
@@ -216,7 +217,7 @@ class NbdOptionNegotiatorTest {
             new Reply(10, NbdProtocol.REP_META_CONTEXT, "\0\0\0\1test:odd"),
             new Reply(10, NbdProtocol.REP_META_CONTEXT, "\0\0\0\2base:allocation"),
             new Reply(10, NbdProtocol.REP_ACK, ""));
-    ask(NbdProtocol.OPT_GO, RawNbdClient.info("told"));
+    ask(NbdProtocol.OPT_GO, RawNbdClient.info("with-contexts"));
     assertThat(negotiated().contexts()).hasSize(2);
   }
 

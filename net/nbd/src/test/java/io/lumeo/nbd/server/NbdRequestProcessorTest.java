@@ -308,13 +308,13 @@ class NbdRequestProcessorTest {
 
   @Test
   void eachSelectedContextGetsAChunkAndTheLastIsDone() throws IOException {
-    server.exports.with("told", new MemoryDevice(SIZE));
+    server.exports.with("with-contexts", new MemoryDevice(SIZE));
     try (var client = RawNbdClient.negotiating(server.address())) {
       client.option(NbdProtocol.OPT_STRUCTURED_REPLY);
       client.option(
           NbdProtocol.OPT_SET_META_CONTEXT,
-          RawNbdClient.contexts("told", "base:allocation", "test:odd"));
-      client.go("told");
+          RawNbdClient.contexts("with-contexts", "base:allocation", "test:odd"));
+      client.go("with-contexts");
       client.request(NbdCommand.BLOCK_STATUS, 0, 7, 1, 3);
       var chunks = client.chunks();
       assertThat(chunks).extracting(RawNbdClient.Chunk::done).containsExactly(false, true);
