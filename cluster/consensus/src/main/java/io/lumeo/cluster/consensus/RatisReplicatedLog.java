@@ -22,6 +22,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -64,6 +65,9 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
   /// A member counts as unresponsive after this many election timeouts.
   private static final int UNRESPONSIVE_TIMEOUTS = 4;
 
+  /// A leader hands over when its disk has held up the group for this many election timeouts.
+  private static final int STALL_TIMEOUTS = 10;
+
   /// The retry interval for proposals that the [RaftLogSizeLimiter] defers.
   private static final Duration RETRY_DELAY = Duration.ofMillis(10);
 
@@ -83,6 +87,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
   private final ClientId client = ClientId.randomId();
   private final AtomicLong callIds = new AtomicLong();
   private final ExecutorService handoffExecutor;
+  private final ExecutorService appendExecutor;
   private final ApplyThread applier;
   private final CheckpointVerifier verifier;
   private final RaftVoteFile voteFile;
@@ -93,6 +98,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
   private final RaftServer.Division division;
   private final RaftPeerRouter router;
   private final CommitIndexFile commitIndex;
+  private final LeaderLogStallDetector stallDetector;
   private volatile boolean running;
 
   private final Map<Long, CompletableFuture<Object>> proposals = new HashMap<>();
@@ -119,16 +125,13 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
     var groupDirectory = settings.directory().resolve(credentials.clusterUuid());
     voteFile = new RaftVoteFile(groupDirectory);
     voteFile.verify();
+    var configurationFile = new RaftConfigurationFile(groupDirectory);
+    configurationFile.repair();
     commitIndex = new CommitIndexFile(groupDirectory);
-    handoffExecutor =
-        new ThreadPoolExecutor(
-            1,
-            1,
-            0,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            Thread.ofPlatform().daemon().name(self + "-raft").factory(),
-            new ThreadPoolExecutor.DiscardPolicy());
+    stallDetector =
+        new LeaderLogStallDetector(settings.electionTimeout().multipliedBy(STALL_TIMEOUTS));
+    handoffExecutor = singleThread(self + "-raft");
+    appendExecutor = singleThread(self + "-append");
     applier = new ApplyThread(self + "-apply", loop, settings.onFailure());
     var staging = new SnapshotStagingDirectory(groupDirectory);
     staging.recover();
@@ -137,11 +140,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
             RatisSettings.retainedEntries(settings.maxLogBytes()), System::nanoTime);
     machine =
         new RatisStateMachineAdapter(
-            applier,
-            state,
-            staging,
-            new RaftConfigurationFile(groupDirectory),
-            new RaftEventHandler());
+            applier, state, staging, configurationFile, new RaftEventHandler());
     verifier =
         new CheckpointVerifier(
             groupDirectory, machine::latestCheckpoint, state, InstantSource.system());
@@ -200,6 +199,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
     log.runOnLoop(log::flushCommitIndex);
     log.runOnLoop(log::refreshAddresses);
     log.runOnLoop(log::scheduleVerification);
+    log.runOnLoop(log::checkForStall);
     return log;
   }
 
@@ -313,6 +313,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
         server) {
       transferLeadership();
     } finally {
+      appendExecutor.shutdown();
       handoffExecutor.shutdown();
       applier.close();
     }
@@ -326,6 +327,18 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
     if (term > 0) { // otherwise Ratis may not have opened its storage
       voteFile.repair(division.getRaftStorage().getMetadataFile().getMetadata(), term);
     }
+  }
+
+  /// Returns an executor that runs its tasks in order, and discards them after its shutdown.
+  private static ExecutorService singleThread(String name) {
+    return new ThreadPoolExecutor(
+        1,
+        1,
+        0,
+        TimeUnit.SECONDS,
+        new LinkedBlockingQueue<>(),
+        Thread.ofPlatform().daemon().name(name).factory(),
+        new ThreadPoolExecutor.DiscardPolicy());
   }
 
   /// The loop may run a task on the submitting thread, but Ratis threads hold locks and get
@@ -374,6 +387,31 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
             loop.schedule(ADDRESS_REFRESH_INTERVAL.multipliedBy(20), this::refreshAddresses);
           });
     }
+  }
+
+  private void checkForStall() {
+    if (!running) {
+      return;
+    }
+    var matchIndexes =
+        Objects.requireNonNullElse(division.getInfo().getFollowerMatchIndices(), new long[0]);
+    Runnable checkAgain = () -> loop.schedule(settings.electionTimeout(), this::checkForStall);
+    if (!stallDetector.isStalled(
+        division.getRaftLog().getFlushIndex(), matchIndexes, loop.nanos())) {
+      checkAgain.run();
+      return;
+    }
+    LOG.log(
+        Level.WARNING,
+        "writes to the Raft log in {0} have stalled; transferring leadership; check that disk",
+        settings.directory());
+    loop.onComplete(
+        loop.runBlocking(() -> {
+          transferLeadership();
+          return Ack.OK;
+        }),
+        _ -> checkAgain.run(),
+        loop::fatal);
   }
 
   private CompletableFuture<Long> verifyBeforeSending() {
@@ -460,9 +498,11 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
   /// The proposal succeeds when its entry is applied.
   private void submit(Proposal proposal) {
     long callId = callIds.incrementAndGet();
+    long term = division.getInfo().getCurrentTerm();
     proposals.put(callId, proposal.result());
     var _ =
-        submit(callId, proposal.command())
+        CompletableFuture.completedFuture(proposal.command())
+            .thenComposeAsync(command -> append(term, callId, command), appendExecutor)
             .whenCompleteAsync(
                 (reply, thrown) -> {
                   limiter.release(proposal.command());
@@ -476,7 +516,12 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
                 this::runOnLoop);
   }
 
-  private CompletableFuture<RaftClientReply> submit(long callId, byte[] command) {
+  /// Blocks until Ratis has queued the entry for its disk, so the loop must not call it. A command
+  /// that has waited beyond the end of its term is rejected.
+  private CompletableFuture<RaftClientReply> append(long term, long callId, byte[] command) {
+    if (division.getInfo().getCurrentTerm() != term) {
+      return CompletableFuture.failedFuture(new IOException("term " + term + " has ended"));
+    }
     try {
       return server.submitClientRequestAsync(
           RaftClientRequest.newBuilder()

@@ -73,9 +73,6 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
   private final RaftConfigurationFile configurationFile;
   private final RaftSnapshotStorage snapshots = new RaftSnapshotStorage();
 
-  /// The last configuration entry, until it is known to be in its file. Guarded by `this`.
-  private @Nullable LogEntryProto unsavedConfiguration;
-
   RatisStateMachineAdapter(
       ApplyThread applier,
       ReplicatedLog.StateMachine state,
@@ -144,21 +141,14 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
   }
 
   @Override
-  public synchronized void notifyConfigurationChanged(
+  public void notifyConfigurationChanged(
       long term, long index, RaftConfigurationProto configuration) {
-    unsavedConfiguration =
+    configurationFile.update(
         LogEntryProto.newBuilder()
             .setTerm(term)
             .setIndex(index)
             .setConfigurationEntry(configuration)
-            .build();
-  }
-
-  private synchronized void saveConfiguration() throws IOException {
-    if (unsavedConfiguration != null) {
-      configurationFile.write(unsavedConfiguration);
-      unsavedConfiguration = null;
-    }
+            .build());
   }
 
   /// Signals failure with an invalid index: after an exception, Ratis would not reply to the
@@ -189,7 +179,7 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
             return getLastAppliedTermIndex();
           });
     }
-    saveConfiguration();
+    configurationFile.save();
     snapshots.publish(last);
     return last.getIndex();
   }
@@ -198,7 +188,7 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
   @Override
   public synchronized void pause() {
     try {
-      saveConfiguration();
+      configurationFile.save();
       staging.forceAll();
     } catch (IOException e) {
       throw new UncheckedIOException(e);

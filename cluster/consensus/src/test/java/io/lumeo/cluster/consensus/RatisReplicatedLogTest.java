@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -32,6 +33,7 @@ import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -207,6 +209,34 @@ class RatisReplicatedLogTest {
     }
   }
 
+  /// Ratis blocks an append while the queue of its log writer is full.
+  @Test
+  void loopKeepsRunningWhileAnAppendBlocks() throws IOException {
+    var injectionPoint = "RaftServerImpl.appendTransaction";
+    var blocked = new CompletableFuture<Boolean>();
+    var disk = new CompletableFuture<Boolean>();
+    try (var group = new RatisTestCluster(directory, "a")) {
+      var leader = group.leader();
+      group.commit("before", SMALL);
+      CodeInjectionForTesting.put(
+          injectionPoint,
+          (_, _, _) -> {
+            blocked.complete(true);
+            return disk.orTimeout(TestTimeouts.HANG.toSeconds(), TimeUnit.SECONDS).join();
+          });
+      var stalled = leader.ask(log -> log.propose(new byte[SMALL]));
+      try {
+        assertThat(blocked).succeedsWithin(TestTimeouts.HANG);
+        assertThat(leader.ask(ReplicatedLog::leaderTerm)).isPositive();
+        assertThat(stalled).isNotDone();
+      } finally {
+        CodeInjectionForTesting.remove(injectionPoint);
+        disk.complete(true);
+      }
+      assertThat(stalled).succeedsWithin(TestTimeouts.HANG);
+    }
+  }
+
   @Test
   void aNewMemberStartsFromASnapshot() throws IOException {
     try (var group = new RatisTestCluster(directory, "a")) {
@@ -290,19 +320,23 @@ class RatisReplicatedLogTest {
 
   /// With only its initial members, `a` would form a group of its own.
   @Test
-  void emptiedConfigurationFileIsRewrittenBeforeItsEntryLeavesTheLog() throws IOException {
+  void membersSurviveAnEmptiedConfigurationFile() throws IOException {
     try (var group = new RatisTestCluster(directory, "a")) {
       group.start("b");
       group.callLeader(log -> log.reconfigure(group.members("a", "b")));
       group.commit("joined", SMALL);
       group.awaitConvergence("joined");
-      Files.writeString(files(group.directory("a"), "raft-meta.conf").getFirst(), "");
       for (long bytes = 0; bytes < 2 * RatisTestCluster.MAX_LOG_BYTES; bytes += LARGE) {
         group.commit("filler", LARGE);
       }
       group.stop("b");
+      var file = files(group.directory("a"), "raft-meta.conf").getFirst();
+      Files.writeString(file, "");
       group.stop("a");
 
+      var cluster = String.valueOf(group.directory("a").relativize(file).getName(0));
+      assertThat(new RatisConsensus().readMembers(group.directory("a"), cluster))
+          .isEqualTo(group.members("a", "b"));
       assertThat(group.start("a").ask(ReplicatedLog::status).members())
           .isEqualTo(group.members("a", "b"));
     }

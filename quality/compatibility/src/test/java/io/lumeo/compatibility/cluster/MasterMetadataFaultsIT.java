@@ -9,9 +9,11 @@ import io.lumeo.cluster.network.ConsensusProvider;
 import io.lumeo.cluster.network.NodeRestClient;
 import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.LocalCluster;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
@@ -141,10 +143,7 @@ class MasterMetadataFaultsIT {
   @Test
   void metadataDiskFillsUp() throws IOException {
     for (var master : MASTERS) {
-      var initial = Files.move(raft(master), directory.resolve(master + ".initial"));
-      run("mount", "-t", "tmpfs", "-o", "size=1g", "tmpfs", Files.createDirectory(raft(master)));
-      mounts.add(raft(master));
-      run("cp", "-aT", initial, raft(master));
+      mountRaftDirectory(master, "tmpfs", "size=1g", "tmpfs");
     }
     startWithFiles();
     addFiles();
@@ -170,6 +169,49 @@ class MasterMetadataFaultsIT {
     mounts.forEach(mount -> run("mount", "-o", "remount,size=1g", mount));
     assertNothingLost();
     assertThat(cluster.process(leader).output()).doesNotContain("damaged");
+  }
+
+  /// A linearizable read needs what a lease renewal needs: the event loops of a majority.
+  @Test
+  void leadershipIsConfirmedWhileAllMetadataDisksStall() throws IOException {
+    startOnOwnDisks();
+    var leader = cluster.leader();
+    var upload = new FutureTask<>(this::addFiles, null);
+    mounts.forEach(mount -> run("fsfreeze", "--freeze", mount));
+    try {
+      Thread.startVirtualThread(upload);
+      Thread.startVirtualThread(new FutureTask<>(() -> takeSnapshot(leader)));
+      await()
+          .pollInSameThread()
+          .during(ClusterTimeouts.STANDARD.lease().multipliedBy(3))
+          .until(() ->
+              !cluster
+                  .admin()
+                  .call(
+                      layout.node(leader).endpoint(),
+                      new ClusterAdminRequest.ListVolumes(null, 1, false),
+                      TestTimeouts.HANG)
+                  .stale());
+      assertThat(upload).isNotDone();
+    } finally {
+      mounts.forEach(mount -> run("fsfreeze", "--unfreeze", mount));
+    }
+    assertThat(upload).succeedsWithin(TestTimeouts.HANG);
+    assertNothingLost();
+  }
+
+  @Test
+  void uploadsContinueWhileTheDiskOfTheLeaderStalls() throws IOException {
+    startOnOwnDisks();
+    var leader = cluster.leader();
+    run("fsfreeze", "--freeze", raft(leader));
+    try {
+      addFiles();
+      awaitLog(leader, "have stalled; transferring leadership");
+    } finally {
+      run("fsfreeze", "--unfreeze", raft(leader));
+    }
+    assertNothingLost();
   }
 
   @Test
@@ -226,6 +268,23 @@ class MasterMetadataFaultsIT {
     cluster.kill(MASTERS);
     MASTERS.forEach(cluster::start);
     assertNothingLost();
+  }
+
+  private void startOnOwnDisks() throws IOException {
+    for (var master : MASTERS) {
+      var image = directory.resolve(master + ".img");
+      run("mkfs.ext4", "-q", image, "1G");
+      mountRaftDirectory(master, "ext4", "loop", image);
+    }
+    startWithFiles();
+  }
+
+  private void mountRaftDirectory(String master, String type, String options, Object source)
+      throws IOException {
+    var initial = Files.move(raft(master), directory.resolve(master + ".initial"));
+    run("mount", "-t", type, "-o", options, source, Files.createDirectory(raft(master)));
+    mounts.add(raft(master));
+    run("cp", "-aT", initial, raft(master));
   }
 
   /// Leaves each master with one snapshot, which has all files.
