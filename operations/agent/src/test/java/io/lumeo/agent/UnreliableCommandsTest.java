@@ -7,6 +7,7 @@ import io.lumeo.audit.AuditResult;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.testing.SeededTest;
+import io.lumeo.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 /// outstanding, every partly grown volume is reported, and every run has ended.
 @Order(1)
 @Execution(ExecutionMode.CONCURRENT)
+@Slow
 class UnreliableCommandsTest {
   /// The number of faults injected per host.
   private static final int RUNS = 50;

@@ -14,8 +14,8 @@ import io.lumeo.service.client.PoolServerClient;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeFileSystemInspector;
 import io.lumeo.testing.InMemoryStorageSystem;
+import io.lumeo.testing.Nightly;
 import io.lumeo.testing.SeededTest;
-import io.lumeo.testing.TestRepetitions;
 import io.lumeo.testing.TmpfsTempDirFactory;
 import io.lumeo.testing.rig.CephTestCluster;
 import io.lumeo.thin.PoolOptions;
@@ -74,6 +74,7 @@ class DriverContractIT {
   }
 
   @SeededTest(seeds = 1, nightly = 5)
+  @Nightly
   void lvm(Random random) throws Exception {
     try (var guest = LvmGuest.boot(directory, 200, 200)) {
       guest.shell(
@@ -91,6 +92,7 @@ class DriverContractIT {
   }
 
   @SeededTest(seeds = 1, nightly = 5)
+  @Nightly
   void cluster(Random random) throws Exception {
     try (var cluster = InProcessCluster.start(directory.resolve("c"), 1, 3, 1);
         var other = newPool("other", 64 << 10)) {
@@ -112,24 +114,20 @@ class DriverContractIT {
     }
   }
 
-  @SeededTest(seeds = 1, nightly = 2)
+  @SeededTest(seeds = 2)
+  @Nightly
   void ceph(Random random) throws Exception {
-    try (var rig =
-            CephTestCluster.start(directory.resolve("c"), CephTestCluster.Release.INSTALLED);
+    try (var rig = startCeph();
         var other = newPool("other", 64 << 10)) {
-      var system =
-          CephDriver.openOnHost(
-              rig.commands(),
-              "ceph",
-              rig.options(),
-              directory.resolve("state"),
-              InstantSource.system(),
-              VolumeFileSystemInspector.NONE);
-      runBothWays(
-          new DriverFixture.OfCeph(rig, system, directory.resolve("export")),
-          site("other", other),
-          random,
-          TestRepetitions.of(1, 2));
+      runBothWays(site(rig), site("other", other), random, 2);
+    }
+  }
+
+  /// The only test of a real Ceph in the regular check.
+  @Test
+  void cephSnapshotNames() throws Exception {
+    try (var rig = startCeph()) {
+      checkSnapshotNames(site(rig));
     }
   }
 
@@ -162,6 +160,22 @@ class DriverContractIT {
     return ThinVolumeManager.create(
         PoolFiles.in(Files.createDirectory(directory.resolve(name))),
         new ThinVolumeManager.FormatOptions(blockBytes, 256 << 20, 8 << 20, PoolOptions.DEFAULT));
+  }
+
+  private CephTestCluster startCeph() throws IOException {
+    return CephTestCluster.start(directory.resolve("c"), CephTestCluster.Release.INSTALLED);
+  }
+
+  private DriverFixture site(CephTestCluster rig) throws Exception {
+    var system =
+        CephDriver.openOnHost(
+            rig.commands(),
+            "ceph",
+            rig.options(),
+            directory.resolve("state"),
+            InstantSource.system(),
+            VolumeFileSystemInspector.NONE);
+    return new DriverFixture.OfCeph(rig, system, directory.resolve("export"));
   }
 
   private DriverFixture site(String name, ThinVolumeManager volumes) {

@@ -6,6 +6,7 @@ import io.lumeo.compatibility.ceph.CephInTheManualIT;
 import io.lumeo.compatibility.cluster.ClusterMaintenanceDocsIT;
 import io.lumeo.compatibility.cluster.ClusterSetUpPagesIT;
 import io.lumeo.compatibility.cluster.ClusterTutorialIT;
+import io.lumeo.testing.Nightly;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,14 +48,41 @@ public class EveryCommandInTheDocsIT {
   /// It starts a cluster twice: [io.lumeo.compatibility.cluster.ClusterBackupIT] runs it at night.
   public static final String BACKUP = "cluster-backup.md";
 
+  /// Together these take twice as long as all other pages.
+  private static final Set<String> LONGEST =
+      Set.of(
+          "backups.md",
+          "pools.md",
+          "volumes.md",
+          "dm-thin.md",
+          "first-pool.md",
+          "layered-images.md");
+
   @TempDir Path scratch = Path.of("");
 
   /// Pages run concurrently; sequentially they would be the slowest part of a change check.
   @TestFactory
   @Execution(ExecutionMode.CONCURRENT)
   Stream<DynamicTest> everyPageDoesWhatItSays() throws IOException {
-    var documents = documents();
+    var documents = documents().stream().filter(page -> !isLong(page)).toList();
     assertThat(documents).hasSizeGreaterThan(10);
+    return run(documents);
+  }
+
+  @TestFactory
+  @Nightly
+  @Execution(ExecutionMode.CONCURRENT)
+  Stream<DynamicTest> longestPagesDoWhatTheySay() throws IOException {
+    var documents = documents().stream().filter(EveryCommandInTheDocsIT::isLong).toList();
+    assertThat(documents).hasSameSizeAs(LONGEST);
+    return run(documents);
+  }
+
+  private static boolean isLong(ExecutableDocPage document) {
+    return LONGEST.stream().anyMatch(document.file()::endsWith);
+  }
+
+  private Stream<DynamicTest> run(List<ExecutableDocPage> documents) {
     return documents.stream()
         .map(document ->
             DynamicTest.dynamicTest(

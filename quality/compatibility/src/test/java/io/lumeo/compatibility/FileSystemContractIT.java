@@ -33,6 +33,7 @@ class FileSystemContractIT {
   }
 
   @Test
+  @Nightly
   void cluster() throws Exception {
     try (var cluster = InProcessCluster.start(scratch.resolve("c"), 1, 3, 1)) {
       var directory = cluster.credentials().getParent();
@@ -52,6 +53,7 @@ class FileSystemContractIT {
   }
 
   @Test
+  @Nightly
   void lvm() throws IOException {
     try (var guest = LvmGuest.boot(scratch, 512)) {
       // Lumeo does not pass LVM_SYSTEM_DIR on, and the guest has no udev.

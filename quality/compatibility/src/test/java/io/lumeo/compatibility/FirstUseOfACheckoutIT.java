@@ -3,6 +3,7 @@ package io.lumeo.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.Nightly;
 import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.rig.Launcher;
 import java.io.IOException;
@@ -92,6 +93,7 @@ class FirstUseOfACheckoutIT {
 
   /// Skips the AOT cache. The next test checks this checkout's cache, which is built the same way.
   @Test
+  @Nightly
   void realMavenBuildsWorkingServer() throws IOException {
     var console = Path.of("app/console/node_modules"); // reuse the installed npm packages
     Files.createSymbolicLink(checkout.resolve(console), ROOT.resolve(console));

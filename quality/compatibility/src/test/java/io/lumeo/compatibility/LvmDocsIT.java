@@ -3,6 +3,7 @@ package io.lumeo.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.FileDevice;
+import io.lumeo.testing.Nightly;
 import io.lumeo.testing.rig.UserModeLinuxGuest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Order(2)
 @Tag("cli")
 @Tag("service")
+@Nightly
 class LvmDocsIT {
   private static final Path MANUAL =
       Path.of(System.getProperty("lumeo.root"), "docs", "how-to").toAbsolutePath();

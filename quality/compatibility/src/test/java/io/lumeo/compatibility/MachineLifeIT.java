@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.rig.Launcher;
 import io.lumeo.testing.rig.UserModeLinuxGuest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,8 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /// Follows a Debian machine with its own kernel and systemd from the installation of the package to
-/// its removal, and then recovers it from its backups. The checksums of its files and the
-/// database's acknowledged rows are kept outside the machine, and compared after every event.
+/// its removal. The nightly check then recovers it from its backups. The checksums of its files and
+/// the database's acknowledged rows are kept outside the machine, and compared after every event.
 ///
 /// The packaged server has the pool `tank` and its state on the second disk. The third disk has a
 /// pool of `lumeo up`, which becomes a service.
@@ -100,9 +101,13 @@ class MachineLifeIT {
     cutPower();
     powerOffWithUnsyncedFiles();
     bootWithALateDisk();
-    backUp();
-    remove();
-    recoverOnANewMachine();
+    if (Boolean.getBoolean("nightly")) {
+      backUp();
+      remove();
+      recoverOnANewMachine();
+    } else {
+      remove();
+    }
   }
 
   private void install() throws IOException {
@@ -375,7 +380,8 @@ class MachineLifeIT {
   }
 
   private String prelude() {
-    return "export scratch='/host%s' database=%s\n%s".formatted(scratch, DATABASE, FUNCTIONS);
+    return "export scratch='/host%s' database=%s %s=-XX:TieredStopAtLevel=1\n%s"
+        .formatted(scratch, DATABASE, Launcher.OPTIONS_VARIABLE, FUNCTIONS);
   }
 
   private static ExternalTool script(String path) {

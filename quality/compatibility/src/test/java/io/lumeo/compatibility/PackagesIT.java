@@ -322,6 +322,7 @@ class PackagesIT {
   /// Copying an image verifies every blob against its digest and every layer against the image
   /// configuration.
   @Test
+  @Nightly
   void imageIsSelfContainedAndServes() throws IOException {
     var copied = scratch.resolve("copied");
     ExternalTool.named("skopeo")

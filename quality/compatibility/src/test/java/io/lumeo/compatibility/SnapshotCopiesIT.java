@@ -21,6 +21,7 @@ import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
+import io.lumeo.testing.Nightly;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -48,6 +49,7 @@ class SnapshotCopiesIT {
   @TempDir Path dir;
 
   @Test
+  @Nightly
   void existingDataIsNotTransferredAgain() throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(dir, 300, 300)) {
       guest.shell(
@@ -139,6 +141,7 @@ class SnapshotCopiesIT {
 
   /// The target's disk has 4 KiB sectors, on which an ext4 with 1 KiB blocks cannot be mounted.
   @Test
+  @Nightly
   void modifiedCopiesAreNotUsedAndAnotherSectorSizeIsInspected() throws Exception {
     try (var guest = LvmGuest.boot(dir, 100, 100)) {
       guest.rig.loadLoop();

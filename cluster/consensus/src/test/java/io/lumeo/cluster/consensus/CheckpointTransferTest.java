@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.lumeo.cluster.network.ConsensusProvider;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ReplicatedLog;
+import io.lumeo.testing.Slow;
 import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Sends snapshots with a checkpoint through real Ratis servers.
+@Slow
 class CheckpointTransferTest {
   private static final int SMALL = 16;
   private static final int LARGE = ReplicatedLog.MAX_COMMAND_BYTES;

@@ -11,6 +11,7 @@ import io.lumeo.cluster.protocol.files.LifecycleRule.Filter;
 import io.lumeo.cluster.protocol.files.ObjectLockConfig;
 import io.lumeo.cluster.protocol.files.ObjectRetention;
 import io.lumeo.cluster.protocol.files.S3ObjectMetadata;
+import io.lumeo.testing.Slow;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -115,6 +116,7 @@ class LifecycleExpirationTest {
 
   /// The names sort differently with and without their slash.
   @Test
+  @Slow
   void scanCoversSeveralPagesOfSeveralBuckets() {
     for (var bucket : List.of("a", "a-b", "c")) {
       configure(bucket, expireAfter(1, ALL));

@@ -3,6 +3,7 @@ package io.lumeo.compatibility.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.Nightly;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -97,6 +98,7 @@ class MachineRecoveryIT {
   }
 
   @Test
+  @Nightly
   void aRehearsalOfAnEarlierStateHarmsNothing() throws IOException {
     var earlier = BackupRig.content(rig.pool, "v");
     var time = Instant.now();

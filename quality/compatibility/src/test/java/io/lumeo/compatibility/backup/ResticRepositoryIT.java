@@ -101,6 +101,7 @@ class ResticRepositoryIT {
   }
 
   @Test
+  @Nightly
   void aBackupAndAPruneSurviveAKillAtEveryStage() throws IOException {
     var rig = rig(64 * MIB);
     rig.write(0, 40 * MIB, random);

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests the operator interface of cluster nodes: process names, signals, logs and metrics.
+@Tag("protocol")
 @Tag("node")
 @Tag("api")
 @Tag("bin")

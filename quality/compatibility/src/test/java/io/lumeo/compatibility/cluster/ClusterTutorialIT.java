@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.compatibility.DocPageRunner;
 import io.lumeo.compatibility.ExecutableDocPage;
 import io.lumeo.compatibility.ExecutableDocPage.Step;
+import io.lumeo.testing.Nightly;
 import io.lumeo.testing.RepositoryPaths;
 import java.nio.file.Path;
 import java.util.List;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("consensus")
 @Tag("node")
 @Tag("cluster")
+@Nightly
 public class ClusterTutorialIT {
   public static final String PAGE = "docs/tutorials/first-cluster.md";
   private static final String UP = "lumeo cluster up cluster";

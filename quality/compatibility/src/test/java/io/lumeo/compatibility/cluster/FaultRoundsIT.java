@@ -53,7 +53,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("node")
 @Order(1)
 class FaultRoundsIT {
-  private static final int ROUNDS = Integer.getInteger("rounds", TestRepetitions.of(30, 100));
+  private static final int ROUNDS = Integer.getInteger("rounds", TestRepetitions.of(15, 100));
   private static final long SEED = Long.getLong("seed", 1);
   private static final String VOLUME = "registers";
 

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.lumeo.compatibility.vm.LibvirtDaemon;
 import io.lumeo.compatibility.vm.VirtualMachine;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.Nightly;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// A guest under libvirt, on an imported volume of a cluster of real processes.
 @Tag("gateway")
 @Tag("service")
+@Nightly
 class GuestOnClusterIT {
   @TempDir Path directory;
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.compatibility.DeviceContents;
 import io.lumeo.compatibility.pool.KernelPool;
 import io.lumeo.compatibility.pool.OpenPool;
+import io.lumeo.testing.Nightly;
 import io.lumeo.testing.rig.ThinTools;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.ThinDeviceId;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// clock, and a rolled-back volume. The kernel must still break sharing, so that a write never
 /// changes another device.
 @Tag("thin")
+@Nightly
 class BatchesOfSnapshotsIT {
   private static final long MIB = 1 << 20;
   private static final long BLOCK = 64 << 10;

@@ -3,6 +3,7 @@ package io.lumeo.compatibility.lvm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.compatibility.HostShell;
+import io.lumeo.testing.Nightly;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Hosts as virtualization managers, container runtimes and people with a fast disk set them up, on
 /// real LVM and with the commands as they are typed.
 @Tag("lvm")
+@Nightly
 class CommonLvmLayoutsIT {
   @TempDir Path directory;
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.compatibility.ExecutableDocPage;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.testing.Nightly;
 import io.lumeo.testing.RepositoryPaths;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// and fixes it with the guide's commands.
 @Order(7)
 @Tag("reports")
+@Nightly
 class TroubleshootingGuideIT {
   private static final Path PAGE = RepositoryPaths.path(Path.of("docs/how-to/troubleshooting.md"));
 

@@ -118,6 +118,7 @@ class MountedVolumeFaultsIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"ext4", "xfs"})
+  @Nightly
   void snapshotWithoutAFreezeSaysSoAndShowsAllSyncedFiles(String type) throws IOException {
     sh("umount mnt; lumeo volume create w 400M; lumeo volume mount w mnt --fs " + type);
     sh("for i in $(seq 20); do echo $i >mnt/file$i; sync mnt/file$i mnt; done");
@@ -131,6 +132,7 @@ class MountedVolumeFaultsIT {
   }
 
   @Test
+  @Nightly
   void volumeIsProtectedWithoutAConnectionButItsCopyIsNot() throws IOException {
     sh("lumeo snapshot create v s");
     server.stop();
@@ -187,6 +189,7 @@ class MountedVolumeFaultsIT {
   }
 
   @Test
+  @Nightly
   void idleGuestIsProtectedUntilItLeavesOrIsForgotten() throws IOException {
     var socket = UnixDomainSocketAddress.of(scratch.resolve("pool/nbd.sock"));
     try (var _ = NbdClient.connect(socket, "reconnect/vol0")) {
@@ -203,6 +206,7 @@ class MountedVolumeFaultsIT {
   }
 
   @Test
+  @Nightly
   void ext4WithErrorsIsRepairedOrRefused() {
     var output =
         sh(
@@ -222,6 +226,7 @@ class MountedVolumeFaultsIT {
   }
 
   @Test
+  @Nightly
   void fileSystemGrowsAtItsNextMountAndIsNeverCutOff() throws IOException {
     sh("umount mnt; lumeo volume resize v 800M; lumeo volume mount v mnt");
 
@@ -250,6 +255,7 @@ class MountedVolumeFaultsIT {
 
   /// As in Longhorn's issue 2434.
   @Test
+  @Nightly
   void mountThatOnlyAContainerHasIsFrozenAndProtected() {
     var script =
         "mkdir data; mount --move mnt data; echo inside >data/f; echo ready; exec sleep infinity";
@@ -265,6 +271,7 @@ class MountedVolumeFaultsIT {
   }
 
   @Test
+  @Nightly
   void mountHelperWaitsForItsServer() throws IOException {
     sh("echo kept >mnt/f; umount mnt");
     server.stop();
@@ -282,6 +289,7 @@ class MountedVolumeFaultsIT {
   }
 
   @Test
+  @Nightly
   void failedWritesLeaveNothingFrozenAndADeadMountIsReplaced() {
     var output =
         sh(

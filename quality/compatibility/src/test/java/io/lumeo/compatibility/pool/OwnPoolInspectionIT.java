@@ -9,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 import io.lumeo.compatibility.LumeoUpProcess;
 import io.lumeo.server.InProcessCli;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.Nightly;
 import io.lumeo.testing.rig.Launcher;
 import io.lumeo.testing.rig.PrivateMountNamespace;
 import java.io.IOException;
@@ -83,6 +84,7 @@ class OwnPoolInspectionIT {
         "kill -KILL $$",
         "exit 32"
       })
+  @Nightly
   void aStopIsNotTakenForDamageAndLeavesNothing(String checker) throws IOException {
     var stopped = verifyUntil(checker, "").expectExit(1);
 

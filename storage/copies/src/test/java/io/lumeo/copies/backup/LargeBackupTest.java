@@ -33,6 +33,7 @@ class LargeBackupTest {
   @TempDir Path directory;
 
   @Test
+  @Nightly
   void aVolumeOf16TibWithSomeDataFitsInTheAgentsHeap() {
     backUpWithSmallHeap(SIZE_BYTES, ImageLayout.MAX_BLOB_BYTES, 1L << 40);
   }
