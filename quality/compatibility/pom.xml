@@ -92,4 +92,35 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+  <profiles>
+    <profile>
+      <id>integration</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <executions>
+              <execution>
+                <!-- JUnit would run it last, with a core idle. At the start, the static analysis uses that core. -->
+                <id>one-core</id>
+                <phase>pre-integration-test</phase>
+                <goals>
+                  <goal>integration-test</goal>
+                </goals>
+                <configuration>
+                  <groups>one-core</groups>
+                </configuration>
+              </execution>
+              <execution>
+                <id>default</id>
+                <configuration>
+                  <groups>!one-core</groups>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -89,6 +89,7 @@ class MachineLifeIT {
   }
 
   @Test
+  @Tag("one-core") // see the POM
   void nothingIsLostFromInstallationToRemoval() throws IOException {
     install();
     startDatabaseOnPersistentMount();
