@@ -62,6 +62,7 @@ import io.lumeo.storage.plan.PlanExecutor;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.PlanJournal;
 import io.lumeo.storage.plan.PlanJournalEntry;
+import io.lumeo.storage.plan.PlanLockProvider;
 import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.PoolLockManager;
 import io.lumeo.storage.plan.UnfinishedPlan;
@@ -531,7 +532,7 @@ public final class LvmStorageSystem implements StorageSystem {
           plan.id(), PlanOutcome.Result.UNCHANGED, List.of(), List.of(), List.of());
     }
     commands.checkNotStuck();
-    try (var _ = lock(plan)) {
+    try (var _ = locks.isHeldByCurrentThread(lockedUuid(plan)) ? null : lock(plan)) {
       var state = readState(plan.change());
       var outcome = run(replan(plan, state), state, progress);
       return backupPruner.pruneAfter(outcome, group(plan, state));
@@ -542,12 +543,20 @@ public final class LvmStorageSystem implements StorageSystem {
     }
   }
 
-  /// Takes the lock for a plan. A trim takes hours and must not block its group's growth, so it
-  /// locks only its volume.
+  @Override
+  public <T> Optional<T> extension(Class<T> type) {
+    PlanLockProvider provider = this::lock;
+    return type == PlanLockProvider.class ? Optional.of(type.cast(provider)) : Optional.empty();
+  }
+
   private PoolLockManager.HeldLock lock(Plan plan) throws StorageSystemException {
-    return plan.change() instanceof Change.Trim(var volume)
-        ? locks.acquire(volume, "volume " + volume)
-        : locks.acquire(plan.pool(), "volume group " + plan.pool());
+    var uuid = lockedUuid(plan);
+    return locks.acquire(uuid, (uuid.equals(plan.pool()) ? "volume group " : "volume ") + uuid);
+  }
+
+  /// A trim takes hours and must not block its group's growth, so it locks only its volume.
+  private static String lockedUuid(Plan plan) {
+    return plan.change() instanceof Change.Trim(var volume) ? volume : plan.pool();
   }
 
   @FunctionalInterface

@@ -156,6 +156,13 @@ public final class ChangeService {
   ///   `PartiallyApplied` afterwards
   /// @throws IOException only from the request's change factory or confirmation
   public ChangeResult change(ChangeRequest request) throws StorageSystemException, IOException {
+    try (var lock = new ReplanLock(request.system)) {
+      return change(request, lock);
+    }
+  }
+
+  private ChangeResult change(ChangeRequest request, ReplanLock lock)
+      throws StorageSystemException, IOException {
     var system = request.system;
     var factory = request.factory;
     for (var attempt = 1; ; attempt++) {
@@ -198,6 +205,7 @@ public final class ChangeService {
         if (isPlanSeen || attempt == MAX_ATTEMPTS) {
           throw moved;
         }
+        lock.acquireAfter(plan);
       }
     }
   }
@@ -225,6 +233,21 @@ public final class ChangeService {
       String reason,
       ProgressMonitor progress)
       throws IOException {
+    try (var lock = new ReplanLock(system)) {
+      return attempt(system, intent, change, reason, progress, lock);
+    } catch (StorageSystemException lockFailure) {
+      return notApplied(intent, reason, JobActionResult.of(lockFailure));
+    }
+  }
+
+  private JobActionResult attempt(
+      StorageSystem system,
+      AuditIntent intent,
+      Change change,
+      String reason,
+      ProgressMonitor progress,
+      ReplanLock lock)
+      throws StorageSystemException, IOException {
     for (var attempt = 1; ; attempt++) {
       Plan plan;
       try {
@@ -252,6 +275,7 @@ public final class ChangeService {
           || attempt == MAX_ATTEMPTS) {
         return applied.result();
       }
+      lock.acquireAfter(plan);
     }
   }
 

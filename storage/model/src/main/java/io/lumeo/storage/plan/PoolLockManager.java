@@ -138,6 +138,12 @@ public final class PoolLockManager {
     }
   }
 
+  /// Whether the calling thread holds the lock through this manager. Locks are not reentrant.
+  public boolean isHeldByCurrentThread(String uuid) {
+    var queue = queues.get(uuid);
+    return queue != null && queue.isHeldByCurrentThread();
+  }
+
   /// Deletes a lock that is never needed again. The caller must hold it.
   ///
   /// @throws CommandFailed if the lock file cannot be deleted
