@@ -295,14 +295,11 @@ public final class AutoExtendRun {
 
   /// An interrupted extension may have taken the last step and left it unused.
   ///
-  /// @return whether the file system has grown, or its failure to grow is the reported problem
+  /// @return whether the file system has grown
   private boolean resumeInterruptedGrowth(AutoExtendCandidate item) throws IOException {
-    if (!item.facts().health().isOk()) {
-      return false;
-    }
-    return finishFileSystem(item)
-        ? context.isDry() || !stillNeedsGrowth(item)
-        : halfGrown.contains(item.name());
+    return item.facts().health().isOk()
+        && finishFileSystem(item)
+        && (context.isDry() || !stillNeedsGrowth(item));
   }
 
   private void blocked(AutoExtendCandidate item, AutoExtendDecision.Blocked blocked)
@@ -310,7 +307,10 @@ public final class AutoExtendRun {
     forbidden += blocked.missingBytes() == 0 ? 1 : 0;
     var help = blocked.suggestions();
     var reason = blocked.reason() + (help.isEmpty() ? "" : "; " + String.join(", or ", help));
-    context.report(EXTENSION_FAILED, item.name(), reason);
+    // The problem of a half-grown volume already says why its file system cannot grow.
+    if (!halfGrown.contains(item.name()) || !item.facts().health().isOk()) {
+      context.report(EXTENSION_FAILED, item.name(), reason);
+    }
     refuse(item, reason);
     report.add(item.name(), new JobActionResult.Refused(reason));
   }

@@ -589,6 +589,21 @@ class AutoExtendRunTest {
   }
 
   @Test
+  void volumeAtItsMaximumIsReportedIfItsFileSystemCannotGrow() throws Exception {
+    var raw = system.thickVolume("vg0", "raw", 10 * GIB);
+    system.write(raw, 9 * GIB);
+    system.apply(
+        system.plan(new Change.ExtendVolume(raw, 30 * GIB, Change.FileSystemResize.LEAVE)),
+        ProgressMonitor.none());
+    fixture.configure("growth:\n" + HOME);
+    var inventory = system.inventory();
+    system.unreliable(new Random(1), 1, EnumSet.of(InjectedFault.FAILS));
+
+    assertThat(growth.run(inventory).detail()).contains("is at its maximum");
+    assertThat(problems()).contains(ProblemCode.EXTENSION_FAILED);
+  }
+
+  @Test
   void partlyGrownVolumeRemainsAProblem() throws Exception {
     var raw = system.thickVolume("vg0", "raw", 10 * GIB);
     system.apply(
