@@ -12,9 +12,28 @@ final class LeaderLogStallDetector {
   private boolean waiting;
   private long waitingAtIndex;
   private long waitingSinceNanos;
+  private long quietAtIndex = -1;
+  private long quietSinceNanos;
+  private boolean probed;
 
   LeaderLogStallDetector(Duration timeout) {
     timeoutNanos = timeout.toNanos();
+  }
+
+  /// Returns whether to append an empty entry, because proposals have waited for the timeout while
+  /// nothing was flushed. A disk that hangs during an apply or a snapshot leaves no unflushed entry
+  /// for [#isStalled] to see. Call it periodically; it asks for one probe per flush index.
+  boolean needsProbe(long flushIndex, boolean hasProposals, long nowNanos) {
+    if (!hasProposals || flushIndex != quietAtIndex) {
+      quietAtIndex = flushIndex;
+      quietSinceNanos = nowNanos;
+      probed = false;
+    }
+    if (probed || nowNanos - quietSinceNanos < timeoutNanos) {
+      return false;
+    }
+    probed = true;
+    return true;
   }
 
   /// Returns whether the leader has flushed nothing for the timeout, although a majority without it

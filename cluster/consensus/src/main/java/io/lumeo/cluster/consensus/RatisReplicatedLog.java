@@ -396,8 +396,12 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
     var matchIndexes =
         Objects.requireNonNullElse(division.getInfo().getFollowerMatchIndices(), new long[0]);
     Runnable checkAgain = () -> loop.schedule(settings.electionTimeout(), this::checkForStall);
-    if (!stallDetector.isStalled(
-        division.getRaftLog().getFlushIndex(), matchIndexes, loop.nanos())) {
+    long flushIndex = division.getRaftLog().getFlushIndex();
+    if (!stallDetector.isStalled(flushIndex, matchIndexes, loop.nanos())) {
+      boolean hasProposals = !proposals.isEmpty() || !deferred.isEmpty();
+      if (stallDetector.needsProbe(flushIndex, hasProposals, loop.nanos())) {
+        appendProbe();
+      }
       checkAgain.run();
       return;
     }
@@ -408,10 +412,31 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
     loop.onComplete(
         loop.runBlocking(() -> {
           transferLeadership();
+          stepDownIfReplaceable();
           return Ack.OK;
         }),
         _ -> checkAgain.run(),
         loop::fatal);
+  }
+
+  /// Bypasses the limiter, which may be waiting for the same disk. Only the entry's flush matters,
+  /// so nobody awaits its result.
+  private void appendProbe() {
+    long term = division.getInfo().getCurrentTerm();
+    appendExecutor.execute(() -> {
+      var _ = append(term, callIds.incrementAndGet(), NO_COMMAND);
+    });
+  }
+
+  /// Ratis refuses a transfer while a configuration is uncommitted, as during a membership change
+  /// and after an election. If the others cannot elect a leader, this one keeps renewing leases.
+  private void stepDownIfReplaceable() {
+    var unavailable = new ArrayList<>(unresponsiveMembers());
+    unavailable.add(self.toString());
+    if (division.getInfo().isLeader()
+        && voters().isQuorum(member -> !unavailable.contains(member.node()))) {
+      transferLeadershipTo(null);
+    }
   }
 
   private CompletableFuture<Long> verifyBeforeSending() {
@@ -600,9 +625,11 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
             .filter(each -> each.getLastRpcElapsedTimeMs() < settings.electionTimeout().toMillis())
             .min(Comparator.comparingLong(each -> each.getLastRpcElapsedTimeMs()))
             .map(follower -> RaftPeerId.valueOf(follower.getId().getId()));
-    if (successor.isEmpty()) {
-      return;
-    }
+    successor.ifPresent(this::transferLeadershipTo);
+  }
+
+  /// @param successor null to step down and let the others hold an election
+  private void transferLeadershipTo(@Nullable RaftPeerId successor) {
     try {
       var reply =
           server.transferLeadership(
@@ -611,12 +638,14 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
                   self,
                   group,
                   callIds.incrementAndGet(),
-                  successor.get(),
+                  successor,
                   2 * settings.firstElectionTimeout().toMillis()));
       if (!reply.isSuccess()) {
         throw reply.getException();
       }
-      LOG.log(Level.INFO, "transferred leadership to {0}", successor.get());
+      LOG.log(
+          Level.INFO,
+          successor == null ? "stepped down" : "transferred leadership to " + successor);
     } catch (IOException e) {
       LOG.log(Level.INFO, "cannot transfer leadership: {0}", e.getMessage());
     }

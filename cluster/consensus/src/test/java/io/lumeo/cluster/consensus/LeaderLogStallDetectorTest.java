@@ -41,6 +41,27 @@ class LeaderLogStallDetectorTest {
     }
   }
 
+  @Test
+  void waitingProposalsCauseOneProbePerFlush() {
+    assertThat(needsProbe(7, true)).isFalse();
+    assertThat(needsProbe(7, true)).isTrue();
+    assertThat(needsProbe(7, true)).isFalse();
+    assertThat(needsProbe(8, true)).isFalse();
+    assertThat(needsProbe(8, true)).isTrue();
+  }
+
+  @Test
+  void idleLogIsNotProbed() {
+    assertThat(needsProbe(7, false)).isFalse();
+    assertThat(needsProbe(7, false)).isFalse();
+    assertThat(detector.needsProbe(7, true, nowNanos + 1)).isFalse();
+  }
+
+  private boolean needsProbe(long flushIndex, boolean hasProposals) {
+    nowNanos += TIMEOUT.toNanos();
+    return detector.needsProbe(flushIndex, hasProposals, nowNanos);
+  }
+
   private boolean poll(long flushIndex, long... matchIndexes) {
     nowNanos += TIMEOUT.toNanos();
     return detector.isStalled(flushIndex, matchIndexes, nowNanos);

@@ -89,16 +89,8 @@ class MasterMetadataFaultsIT {
   void leaderIsKilledDuringACheckpoint() throws IOException {
     startWithFiles();
     var leader = cluster.leader();
-    addFiles();
-    var draft = snapshots(leader).resolve("draft");
-    run("mkfifo", draft);
-
-    // The master blocks when it reopens the image, after it has renamed the checkpoint.
-    try (var _ = ExternalTool.named("cat").start(draft)) {
-      Thread.startVirtualThread(new FutureTask<>(() -> takeSnapshot(leader)));
-      await().until(() -> find(snapshots(leader), "checkpoint.[0-9]*").size() == 2);
-      cluster.kill(leader);
-    }
+    blockInCheckpoint(leader);
+    cluster.kill(leader);
     addFiles();
     cluster.start(leader);
 
@@ -214,6 +206,48 @@ class MasterMetadataFaultsIT {
     assertNothingLost();
   }
 
+  /// The leader has flushed every entry, and proposes no other until it has applied the last.
+  @Test
+  void uploadsContinueIfTheDiskOfTheLeaderStallsDuringACheckpoint() throws IOException {
+    startOnOwnDisks();
+    var leader = cluster.leader();
+    var follower = MASTERS.get((MASTERS.indexOf(leader) + 1) % MASTERS.size());
+    blockInCheckpoint(leader);
+    long applied = appliedIndex(leader);
+    var upload = new FutureTask<>(this::addFiles, null);
+    Thread.startVirtualThread(upload);
+    await().until(() -> appliedIndex(follower) > applied);
+
+    run("fsfreeze", "--freeze", raft(leader));
+    try {
+      assertThat(upload).succeedsWithin(TestTimeouts.HANG);
+      awaitLog(leader, "have stalled; transferring leadership");
+    } finally {
+      run("fsfreeze", "--unfreeze", raft(leader));
+    }
+    cluster.kill(leader);
+    cluster.start(leader);
+    assertNothingLost();
+  }
+
+  /// Ratis refuses to transfer leadership until the new members are committed.
+  @Test
+  void leaderWithAStalledDiskCanBeRemoved() throws IOException {
+    startOnOwnDisks();
+    var leader = cluster.leader();
+    run("fsfreeze", "--freeze", raft(leader));
+    try {
+      await()
+          .pollInSameThread()
+          .ignoreExceptionsInstanceOf(ClusterException.class)
+          .untilAsserted(() -> callLeader(new ClusterAdminRequest.RemoveMaster(leader)));
+      addFiles();
+      assertThat(list(cluster.leader())).hasSize(acknowledged.size());
+    } finally {
+      run("fsfreeze", "--unfreeze", raft(leader));
+    }
+  }
+
   @Test
   void tableFileOfTheLeaderIsDamaged() throws IOException {
     startWithFiles();
@@ -268,6 +302,23 @@ class MasterMetadataFaultsIT {
     cluster.kill(MASTERS);
     MASTERS.forEach(cluster::start);
     assertNothingLost();
+  }
+
+  /// The master blocks when it reopens the image, after it has renamed the checkpoint.
+  private void blockInCheckpoint(String master) throws IOException {
+    addFiles();
+    var draft = snapshots(master).resolve("draft");
+    run("mkfifo", draft);
+    try (var _ = ExternalTool.named("cat").start(draft)) {
+      Thread.startVirtualThread(new FutureTask<>(() -> takeSnapshot(master)));
+      await().until(() -> find(snapshots(master), "checkpoint.[0-9]*").size() == 2);
+    }
+  }
+
+  private long appliedIndex(String master) throws IOException {
+    var status = new ClusterAdminRequest.GetStatus(true);
+    var endpoint = layout.node(master).endpoint();
+    return cluster.admin().call(endpoint, status, TestTimeouts.HANG).masters().appliedIndex();
   }
 
   private void startOnOwnDisks() throws IOException {
