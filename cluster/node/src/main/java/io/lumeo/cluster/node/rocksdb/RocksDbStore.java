@@ -23,6 +23,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.Checkpoint;
 import org.rocksdb.EnvOptions;
@@ -44,7 +45,8 @@ public final class RocksDbStore implements KeyValueStore, Closeable {
   /// The files that a checkpoint needs.
   private static final String STATE_FILES = "{*.sst,CURRENT,MANIFEST-*[0-9][0-9]}";
 
-  /// Lists them with their sizes. RocksDB opens a truncated manifest as an older state.
+  /// Lists them with their sizes and, except for table files, their CRC32C. RocksDB opens a
+  /// truncated manifest as an older state, and a flipped bit in it can cause an endless loop.
   private static final String CONTENTS = "CONTENTS";
 
   /// RocksDB reports no error number, and the C library translates its text. A failed read of an
@@ -292,7 +294,7 @@ public final class RocksDbStore implements KeyValueStore, Closeable {
     var list = checkpoint.resolve(CONTENTS);
     if (Files.notExists(list) || !Arrays.equals(read(list), listContents(checkpoint))) {
       throw new StorageException.Damaged(
-          "a file of the checkpoint %s is missing or has the wrong size".formatted(checkpoint));
+          "a file of the checkpoint %s is missing or has changed".formatted(checkpoint));
     }
   }
 
@@ -313,10 +315,23 @@ public final class RocksDbStore implements KeyValueStore, Closeable {
     var lines = new TreeSet<String>();
     try (var files = Files.newDirectoryStream(checkpoint, STATE_FILES)) {
       for (var file : files) {
-        lines.add(file.getFileName() + " " + Files.size(file) + "\n");
+        lines.add(file.getFileName() + " " + Files.size(file) + checksumField(file) + "\n");
       }
     }
     return String.join("", lines).getBytes(StandardCharsets.UTF_8);
+  }
+
+  private static String checksumField(Path file) throws IOException {
+    if (isTable(file)) {
+      return "";
+    }
+    var crc = new CRC32C();
+    crc.update(read(file));
+    return " %08x".formatted(crc.getValue());
+  }
+
+  private static boolean isTable(Path file) {
+    return file.toString().endsWith(".sst");
   }
 
   private View writable() {
@@ -351,7 +366,7 @@ public final class RocksDbStore implements KeyValueStore, Closeable {
     try (var files = Files.newDirectoryStream(checkpoint, STATE_FILES)) {
       for (var file : files) {
         var copy = database.resolve(file.getFileName());
-        if (!file.toString().endsWith(".sst")) {
+        if (!isTable(file)) {
           Files.write(copy, read(file));
         } else if (usesSymbolicLinks) {
           Files.createSymbolicLink(copy, file.toAbsolutePath());

@@ -112,6 +112,21 @@ class RocksDbStoreTest extends KeyValueStoreContract {
         .isInstanceOf(StorageException.Damaged.class);
   }
 
+  /// RocksDB 11.8 never returns from opening some of these.
+  @Test
+  void flippedBitInTheManifestIsDamage() throws IOException {
+    var checkpoint = checkpoint();
+    var manifest = find(checkpoint, "MANIFEST-*");
+    var intact = Files.readAllBytes(manifest);
+    for (int offset = 0; offset < intact.length; offset++) {
+      var damaged = intact.clone();
+      damaged[offset] ^= 4;
+      Files.write(manifest, damaged);
+      assertThatThrownBy(() -> store.restore(checkpoint), "offset %d", offset)
+          .isInstanceOf(StorageException.Damaged.class);
+    }
+  }
+
   @ParameterizedTest
   @CsvSource({
     "While pread offset 0 len 53, Input/output error, true",
@@ -134,14 +149,12 @@ class RocksDbStoreTest extends KeyValueStoreContract {
   @ValueSource(strings = {"CONTENTS", "CURRENT"})
   void readErrorIsDamage(String name) throws IOException {
     var checkpoint = checkpoint();
-    var list = checkpoint.resolve("CONTENTS");
-    Files.writeString(list, Files.readString(list).replaceAll(name + " \\d+", name + " 0"));
     Files.delete(checkpoint.resolve(name));
     Files.createSymbolicLink(checkpoint.resolve(name), Path.of("/proc/self/mem"));
 
     assertThatThrownBy(() -> store.verify(checkpoint))
         .isInstanceOf(StorageException.Damaged.class)
-        .hasMessageNotContaining("wrong size");
+        .hasMessageContaining("cannot read");
     assertThatThrownBy(() -> store.restore(checkpoint))
         .isInstanceOf(StorageException.Damaged.class)
         .hasMessageContaining("cannot read");
