@@ -160,6 +160,7 @@ final class RaftDirectoryManifest {
     if (name.startsWith("checkpoint.")
         || name.equals(ConsensusProvider.WORK_DIRECTORY)
         || name.equals(SnapshotStagingDirectory.NAME)
+        || name.equals(RaftVoteFile.SPARE)
         || name.equals(LOCK)) {
       return;
     }

@@ -16,6 +16,9 @@ import org.apache.ratis.server.storage.RaftStorageMetadata;
 ///
 /// @param group the directory of the Raft group
 record RaftVoteFile(Path group) {
+  /// The file that only reserves space, and is recreated if it is missing.
+  static final String SPARE = "vote.spare";
+
   private static final int SPARE_BYTES = 4096;
 
   /// @throws StorageException.Damaged if the process ended before [#repair]
@@ -60,6 +63,6 @@ record RaftVoteFile(Path group) {
   }
 
   private Path spare() {
-    return group.resolve("vote.spare");
+    return group.resolve(SPARE);
   }
 }

@@ -163,8 +163,11 @@ class DamagedNodesIT {
           cluster.lumeo("cluster token " + JsonRecordMapper.enumName(node.peer().role())).strip();
       cluster.nodes().start(JsonRecordMapper.with(node, "joinToken", token));
     }
-    if (file.startsWith(raft) && !file.endsWith("in_use.lock")) {
-      assertThat(setAside(node)).as("noticed in %s", file).isEqualTo(asideBefore + 1);
+    if (file.startsWith(raft)) {
+      boolean hasState = !file.endsWith("in_use.lock") && !file.endsWith("vote.spare");
+      assertThat(setAside(node) - asideBefore)
+          .as("quarantines for %s", file)
+          .isEqualTo(hasState ? 1 : 0);
     }
   }
 
