@@ -219,7 +219,7 @@ class PackagesIT {
   @Nightly
   void thePackageInstallsItsServicesRunAndPoolsAreLeftAlone() throws IOException {
     var tree = scratch.resolve("debian");
-    BootedDebian.install(tree, "adduser,systemd");
+    BootedDebian.install(tree, "adduser,libstdc++6,systemd");
     Files.copy(find(dist(true), "*.deb"), tree.resolve("lumeo.deb"));
     script(tree.resolve("usr/sbin/lvm"), LVM);
 

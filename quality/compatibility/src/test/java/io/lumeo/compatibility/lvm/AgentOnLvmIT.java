@@ -162,7 +162,11 @@ class AgentOnLvmIT {
       - {name: team, kind: webhook, url: '%2$s', allowPrivate: true}
     """
         .formatted(
-            directory, alerts.address(), minutes(2, 4, 6), minutes(7, 22, 37, 52), elsewhere());
+            directory,
+            alerts.address(),
+            minutes(2, 4, 6, 14, 29, 44),
+            minutes(7, 22, 37, 52),
+            elsewhere());
   }
 
   /// Returns a schedule's minute field for the given offsets from now.
@@ -386,8 +390,9 @@ class AgentOnLvmIT {
     guest.shell("umount /mnt/data");
   }
 
-  /// The last of three snapshots is retained on both systems and verified while its origin is
-  /// written. Work that the other tests wait for continues meanwhile.
+  /// The last snapshot is retained on both systems and verified while its origin is written. Work
+  /// that the other tests wait for continues meanwhile. If replication still holds the older
+  /// snapshots during the first three runs, a later run deletes them.
   @Test
   @Order(Integer.MAX_VALUE)
   void policyCreatesRetainsAndVerifiesSnapshots() {

@@ -38,6 +38,9 @@ public final class LvmGuest implements AutoCloseable {
   private final Path directory;
   private final CommandRunner commands;
 
+  /// Not derived from the metadata usage, which a concurrent commit may lower.
+  private long nextFillerId = 10_000;
+
   /// Prepended to every script.
   private String prelude = "";
 
@@ -198,7 +201,9 @@ public final class LvmGuest implements AutoCloseable {
   /// take a minute.
   void fillMetadata(String pool, long blocks) {
     for (long used = metadataBlocks(pool); used < blocks; used = metadataBlocks(pool)) {
-      createThinDevices(pool, 10_000 + used, 10_000 + blocks - 1).expectSuccess();
+      long firstId = nextFillerId;
+      nextFillerId += blocks - used;
+      createThinDevices(pool, firstId, nextFillerId - 1).expectSuccess();
     }
   }
 
