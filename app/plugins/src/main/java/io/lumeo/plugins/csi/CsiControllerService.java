@@ -243,10 +243,14 @@ record CsiControllerService(CsiDriver driver) {
       throws StorageSystemException, IOException {
     long available = availableBytes(pool, overcommit);
     if (bytes > available) {
+      var remedy =
+          pool.diskLimitedFile()
+              .map(file -> file.describeDisk() + "; free space there")
+              .orElse("extend it");
       throw error(
           Code.RESOURCE_EXHAUSTED,
-          "pool '%s' can provision only %s more; extend it, or raise the parameter 'overcommit'"
-              .formatted(pool.name(), HumanFormat.flooredBytes(available)));
+          "pool '%s' can provision only %s more; %s, or raise the parameter 'overcommit'"
+              .formatted(pool.name(), HumanFormat.flooredBytes(available), remedy));
     }
   }
 

@@ -107,7 +107,9 @@ class CsiInGuestIT {
   }
 
   private String publishAndGrow(String device) throws IOException {
-    var created = call("Controller/CreateVolume", CsiClient.request("db", 64).build());
+    // The first volume of 'lumeo up' is 30 times as large as the guest's tmpfs.
+    var request = CsiClient.request("db", 64).putParameters("overcommit", "100");
+    var created = call("Controller/CreateVolume", request.build());
     var volume = Csi.VolumeResponse.parseFrom(created).getVolume().getVolumeId();
     call(
         "Node/NodePublishVolume",
