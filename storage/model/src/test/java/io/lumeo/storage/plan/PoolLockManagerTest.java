@@ -40,6 +40,19 @@ class PoolLockManagerTest {
   }
 
   @Test
+  void onlyTheOwningThreadHoldsALock() throws Exception {
+    var locks = new PoolLockManager(directory);
+    var otherThread = new FutureTask<>(() -> locks.isHeldByCurrentThread("u"));
+    try (var _ = locks.acquire("u", "pool p")) {
+      Thread.startVirtualThread(otherThread);
+      assertThat(otherThread.get()).isFalse();
+      assertThat(locks.isHeldByCurrentThread("u")).isTrue();
+      assertThat(locks.isHeldByCurrentThread("v")).isFalse();
+    }
+    assertThat(locks.isHeldByCurrentThread("u")).isFalse();
+  }
+
+  @Test
   void aFailedLockNamesItsFileAndBlocksNoThread() throws Exception {
     var obstacle = Files.createFile(directory.resolve("locks"));
     var locks = new PoolLockManager(obstacle);
