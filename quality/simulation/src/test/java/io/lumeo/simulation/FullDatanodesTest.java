@@ -84,9 +84,13 @@ class FullDatanodesTest {
             random, Shape.SMALL.withNodes(3, 3, 2), 1, thin(3).withCounts(new ReplicaCounts(3, 1)));
     var evicted = it.holder();
     it.cluster.snapshot(VOLUME, "before");
-    it.store(evicted).fill();
+    // If its disk were filled, the leader might still know it as full from the last heartbeat.
+    it.cluster.intercept((from, to, request, service) ->
+        to.equals(evicted) && request instanceof DatanodeRequest.Write
+            ? ClusterException.failure(Code.NO_SPACE, "the disk is full for a moment")
+            : service.handle(from, request));
     it.cluster.write(it.volume, it.blockBytes, it.blockBytes, 7);
-    it.store(evicted).resetCapacity();
+    it.cluster.intercept((from, _, request, service) -> service.handle(from, request));
     assertThat(it.extent(0).current()).doesNotContain(evicted);
     it.extent(0).current().forEach(node -> it.store(node).fill());
 
