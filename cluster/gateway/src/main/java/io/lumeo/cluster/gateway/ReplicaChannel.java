@@ -37,7 +37,9 @@ final class ReplicaChannel {
   private boolean awaitsWindow;
   private long releasesAtLastCheck = -1;
   private long silentSinceNanos;
-  private ReplicaLatency latency = ReplicaLatency.NONE;
+  private long countedUntilNanos;
+  private long pendingNanos;
+  private long slowNanos;
 
   /// @param volume the uuid, by which the window is shared
   ReplicaChannel(GatewayContext context, String volume, ReplicaLocation replica) {
@@ -47,12 +49,14 @@ final class ReplicaChannel {
   }
 
   void send(Call call) {
+    countPendingTime();
     unsent.add(call);
     awaitWindow();
   }
 
   /// Sends a small request that does not depend on any other.
   void sendImmediately(Call call) {
+    countPendingTime();
     transmit(call, false, () -> {});
   }
 
@@ -60,9 +64,12 @@ final class ReplicaChannel {
     return unsent.size() >= BACKLOG;
   }
 
-  /// The latency of the last write to this datanode, of any extent.
+  /// The latency of the last write to this datanode, of any extent, or the current wait for a reply
+  /// if that is longer. The wait counts only up to the timeout of a call.
   Duration pathLatency() {
-    return window().latency();
+    long waitNanos =
+        Math.min(window().stallTime().toNanos(), context.replicaCallTimeout().toNanos());
+    return Duration.ofNanos(Math.max(window().latency().toNanos(), waitNanos));
   }
 
   boolean awaitsReply() {
@@ -85,8 +92,10 @@ final class ReplicaChannel {
 
   /// Returns and resets the accumulated latency.
   ReplicaLatency takeLatency() {
-    var taken = latency;
-    latency = ReplicaLatency.NONE;
+    countPendingTime();
+    var taken = new ReplicaLatency(pendingNanos, slowNanos);
+    pendingNanos = 0;
+    slowNanos = 0;
     return taken;
   }
 
@@ -151,12 +160,14 @@ final class ReplicaChannel {
         .onComplete(
             context.network(viaBulk).call(replica.address(), call.request(), timeout()),
             _ -> {
+              countPendingTime();
               recordLatency();
               inFlight--;
               release.run();
               call.confirmed().run();
             },
             failure -> {
+              countPendingTime();
               call.failed().accept(failure);
               inFlight--;
               release.run();
@@ -166,13 +177,25 @@ final class ReplicaChannel {
   /// Backs off on a slow path, where resending would only lengthen the queue.
   private Duration timeout() {
     long minNanos = context.replicaCallTimeout().toNanos();
-    return Duration.ofNanos(Math.clamp(3 * pathLatency().toNanos(), minNanos, 4 * minNanos));
+    return Duration.ofNanos(Math.clamp(3 * window().latency().toNanos(), minNanos, 4 * minNanos));
+  }
+
+  /// Counts a wait while it lasts. Otherwise a replica that has not replied yet would seem faster
+  /// than one that has.
+  private void countPendingTime() {
+    long now = context.loop().nanos();
+    if (inFlight > 0 || !unsent.isEmpty()) {
+      pendingNanos += now - countedUntilNanos;
+    }
+    countedUntilNanos = now;
   }
 
   /// Measures from the previous reply, to exclude queueing time.
   private void recordLatency() {
     long now = context.loop().nanos();
-    latency = latency.plus(now - silentSinceNanos, context.timings());
+    if (ReplicaLatency.isSlow(now - silentSinceNanos, context.timings())) {
+      slowNanos += now - silentSinceNanos;
+    }
     silentSinceNanos = now;
   }
 }

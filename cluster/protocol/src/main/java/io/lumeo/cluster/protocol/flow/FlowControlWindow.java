@@ -49,6 +49,7 @@ public final class FlowControlWindow {
   private long inFlightBytes;
   private long releases;
   private long latencyNanos;
+  private long progressNanos;
   private long waiters;
   private boolean waking;
   private @Nullable Object favored;
@@ -82,6 +83,11 @@ public final class FlowControlWindow {
     return Duration.ofNanos(latencyNanos);
   }
 
+  /// How long requests have been in flight without any of them ending; zero if there are none.
+  public Duration stallTime() {
+    return Duration.ofNanos(inFlightBytes == 0 ? 0 : loop.nanos() - progressNanos);
+  }
+
   /// The number of requests that have ended.
   public long releases() {
     return releases;
@@ -105,6 +111,9 @@ public final class FlowControlWindow {
   /// Takes capacity for a request, even if there is none.
   public Permit acquire(Object flow, long bytes) {
     long weight = Math.max(bytes, minRequestBytes);
+    if (inFlightBytes == 0) {
+      progressNanos = loop.nanos();
+    }
     inFlightBytes += weight;
     bytesByFlow.merge(flow, weight, Long::sum);
     return new Permit(flow, weight);
@@ -159,6 +168,7 @@ public final class FlowControlWindow {
       inFlightBytes -= weight;
       bytesByFlow.computeIfPresent(flow, (_, bytes) -> bytes == weight ? null : bytes - weight);
       releases++;
+      progressNanos = now;
       wake();
     }
   }
