@@ -24,6 +24,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -87,7 +88,8 @@ class OverloadTest {
     assertThat(evicted).isEmpty();
   }
 
-  @SeededTest(seeds = 2, nightly = 20)
+  /// A replica that has not replied yet must not count as faster than one that has replied late.
+  @SeededTest(seeds = 15, nightly = 100)
   void aSuddenLossOfBandwidthEvictsNoReplica(Random random) throws IOException {
     start(random);
     limitLinks(1000 * MBIT);
@@ -200,6 +202,28 @@ class OverloadTest {
     assertThat(evicted).isEmpty();
   }
 
+  /// Each small write makes a whole block stale, so a modest database can outrun the copy.
+  @Test
+  void repairCatchesUpWithRandomWrites() throws IOException {
+    start(new Random(1), new Shape(new ExtentGeometry(BLOCK, 1024), 3, 3, 3, 1, 1L << 30));
+    cluster.create("database", 1, new ClusterVolumeChange.Options(3, 2, false, null, false));
+    var volume = cluster.attach("gateway-1", "database");
+    cluster.write(volume, 0, PAGE, 1);
+    limitLinks(100 * MBIT);
+    cluster.kill("datanode-3");
+    var database = changingWrites(volume, Duration.ofMillis(100));
+    cluster.run(seconds(40));
+    cluster.start("datanode-3");
+    cluster.runUntil(
+        "repair begins", () -> cluster.datanode("datanode-3").counters().syncedBytes() > 0);
+    var stream = writes(volume(1, 3), MIB, 32);
+
+    assertThat(stream.measure(210)).isGreaterThan(0.8 * 12.5 / 2);
+    assertThat(cluster.state().extentsToRepair(1)).isEmpty();
+    assertThat(database.stop()).as("the wait for the last round").isLessThan(seconds(5));
+    assertThat(evicted).isEmpty();
+  }
+
   @SeededTest(seeds = 2, nightly = 20)
   void aSnapshotDoesNotWaitForTheClientsQueue(Random random) throws IOException {
     start(random);
@@ -260,8 +284,12 @@ class OverloadTest {
   }
 
   private void start(Random seeded) {
+    start(seeded, SHAPE);
+  }
+
+  private void start(Random seeded, Shape shape) {
     random = seeded;
-    cluster = new SimulatedCluster(random, SHAPE);
+    cluster = new SimulatedCluster(random, shape);
     cluster.observe((_, _, state) ->
         volumes.stream()
             .flatMap(volume -> state.activeExtents(volume).stream())
@@ -304,6 +332,22 @@ class OverloadTest {
         cluster,
         1,
         () -> volume.write(offset(volume, PAGE), data, false).thenCompose(_ -> volume.flush()));
+  }
+
+  /// Writes new content each time, because a resync skips blocks that are equal.
+  private SimulatedLoad changingWrites(AttachedVolume volume, Duration interval) {
+    return new SimulatedLoad(
+        cluster,
+        1,
+        () -> {
+          var data = new byte[PAGE];
+          random.nextBytes(data);
+          var due = new CompletableFuture<Ack>();
+          cluster.loop("gateway-1").schedule(interval, () -> due.complete(Ack.OK));
+          return volume
+              .write(offset(volume, PAGE), MemorySegment.ofArray(data), true)
+              .thenCompose(_ -> due);
+        });
   }
 
   private long offset(AttachedVolume volume, int bytes) {

@@ -47,7 +47,7 @@ final class BackgroundIoThrottle {
         });
   }
 
-  /// Processes one block of a task that a client may be waiting for.
+  /// Processes one block of a task at the same priority as clients.
   <T> CompletableFuture<T> runUrgently(Object task, FutureCombinators.AsyncSupplier<T> block) {
     return runIn(urgent, task, block);
   }

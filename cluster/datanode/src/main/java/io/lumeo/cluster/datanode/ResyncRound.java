@@ -51,7 +51,8 @@ final class ResyncRound {
   private BitSet sourceMapped = new BitSet();
   private CompletableFuture<ResyncProgress> pendingReply = new CompletableFuture<>();
 
-  /// Whether a writer may be waiting: in a recovery, or in the last of several rounds.
+  /// Whether the round has the priority of a client. A writer waits for a recovery and for the last
+  /// of several rounds, which is short only if the rounds after the first outpace that writer.
   private boolean urgent;
 
   /// Copied bytes that the rate limit has not seen yet.
@@ -97,9 +98,7 @@ final class ResyncRound {
   }
 
   void start() {
-    urgent =
-        command.mode() == ResyncMode.RECONCILE
-            || (command.mode() == ResyncMode.FINAL && replica.baseline != null);
+    urgent = command.mode() == ResyncMode.RECONCILE || replica.baseline != null;
     if (command.mode() == ResyncMode.RECONCILE) {
       replica.baseline = null;
     } else if (replica.baseline != null && sources.remove(replica.baseline.source())) {

@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.stream.Stream;
+import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -116,7 +117,8 @@ class OverloadedClusterIT {
   void wrongMtuIsNamedByDoctor() throws IOException {
     var host = cluster.hostOf(rampUp(OverloadScenario.LINKS));
     host.setPortMtu(1400);
-    awaitUnderLoad("diagnosed", () -> assertThat(lumeo("doctor").stdout()).contains("MTU"));
+    awaitUnderLoad(
+        "diagnosed", TestTimeouts.HANG, () -> assertThat(lumeo("doctor").stdout()).contains("MTU"));
     host.setPortMtu(1500);
     stopAndVerify();
   }
@@ -151,6 +153,7 @@ class OverloadedClusterIT {
     cluster.start(victim);
     awaitUnderLoad(
         "repaired",
+        TestTimeouts.LONG_JOB,
         () -> {
           var repair = status().healing();
           assertThat(repair.degraded() + repair.unavailable()).as("%s", repair).isZero();
@@ -169,13 +172,17 @@ class OverloadedClusterIT {
   }
 
   private void awaitEviction() throws IOException {
-    awaitUnderLoad("dropped", () -> assertThat(cluster.evictions()).as("evictions").isNotEmpty());
+    awaitUnderLoad(
+        "dropped",
+        TestTimeouts.HANG,
+        () -> assertThat(cluster.evictions()).as("evictions").isNotEmpty());
   }
 
-  private void awaitUnderLoad(String event, org.awaitility.core.ThrowingRunnable assertion)
+  private void awaitUnderLoad(String event, Duration timeout, ThrowingRunnable assertion)
       throws IOException {
     long began = System.nanoTime();
     await(event)
+        .atMost(timeout)
         .pollInSameThread()
         .pollInterval(POLL)
         .failFast(load::requireRunning)
