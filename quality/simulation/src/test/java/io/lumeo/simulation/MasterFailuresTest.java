@@ -74,7 +74,6 @@ class MasterFailuresTest {
     var left = it.cluster.leader();
     var dead = it.followers();
     dead.forEach(it.cluster::kill);
-    long decision = it.cluster.state().lastCommandIndex();
 
     var listed = it.callMaster(left, new ClusterAdminRequest.ListVolumes(null, 10, true));
     assertThat(listed.stale()).isTrue();
@@ -91,6 +90,8 @@ class MasterFailuresTest {
                 .getFirst()
                 .message())
         .startsWith("no quorum");
+    // Not earlier: a command that the followers had already stored may still have been committed.
+    long decision = it.cluster.state().lastCommandIndex();
     it.fill(2);
     it.cluster.run(seconds(20));
     it.assertFilled(it.volume, 2);
