@@ -161,7 +161,7 @@ final class PlantedFaults {
               new Edit(
                   "master/repair/ReplicaCopyTask",
                   "now.version() == extent.version() ? commit(extent)",
-                  "ExtentQuiesceCoordinator.isQuiescent(now) ? commit(now)")),
+                  "ExtentCloser.isQuiescent(now) ? commit(now)")),
           fault(
               "crash recovery",
               "replicas are not compared after a takeover",

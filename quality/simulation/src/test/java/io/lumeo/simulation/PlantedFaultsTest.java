@@ -1,9 +1,11 @@
 package io.lumeo.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.RepositoryPaths;
+import io.lumeo.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,10 +45,11 @@ class PlantedFaultsTest {
   }
 
   /// Detects an outdated fault immediately rather than in the nightly run.
+  @Slow
   @ParameterizedTest(name = "{0}")
   @FieldSource("io.lumeo.simulation.PlantedFaults#ALL")
-  void aPlantedFaultStillFitsTheSource(PlantedFault fault) throws IOException {
-    assertThat(fault.sources()).isNotEmpty();
+  void aPlantedFaultStillCompiles(PlantedFault fault) {
+    assertThatNoException().isThrownBy(() -> new MutantClassLoader(fault));
   }
 
   @Nightly
