@@ -61,7 +61,9 @@ final class LocalReplica {
   private long unflushedChange;
 
   /// The content equals that of `source` at `cursor`, except in the `unverified` blocks.
-  record Baseline(String source, ChangeCursor cursor, BitSet unverified) {}
+  ///
+  /// @param commandIndex of the resync that established it
+  record Baseline(long commandIndex, String source, ChangeCursor cursor, BitSet unverified) {}
 
   LocalReplica(EventLoop loop, long pid) {
     this.pid = pid;

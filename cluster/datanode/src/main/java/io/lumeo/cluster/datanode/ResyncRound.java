@@ -98,7 +98,10 @@ final class ResyncRound {
   }
 
   void start() {
-    urgent = command.mode() == ResyncMode.RECONCILE || replica.baseline != null;
+    urgent =
+        command.mode() == ResyncMode.RECONCILE
+            || (replica.baseline != null
+                && replica.baseline.commandIndex() == command.commandIndex());
     if (command.mode() == ResyncMode.RECONCILE) {
       replica.baseline = null;
     } else if (replica.baseline != null && sources.remove(replica.baseline.source())) {
@@ -404,7 +407,8 @@ final class ResyncRound {
     context.table().recountDependents(replica);
     if (command.mode() != ResyncMode.RECONCILE) {
       replica.position = null;
-      replica.baseline = new LocalReplica.Baseline(first, changes.cursor(), unverified);
+      replica.baseline =
+          new LocalReplica.Baseline(command.commandIndex(), first, changes.cursor(), unverified);
     }
     var before = replica.header();
     var after =
