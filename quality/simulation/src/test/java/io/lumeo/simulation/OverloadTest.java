@@ -155,6 +155,22 @@ class OverloadTest {
     assertThat(evicted).containsExactly(node);
   }
 
+  @Test
+  void aHungDiskDoesNotExcuseAnotherForLong() throws IOException {
+    start(new Random(1));
+    var volume = volume(1, 3);
+    cluster.write(volume, 0, PAGE, 1);
+    cluster.await(volume.flush());
+    for (long node = 2; node <= 3; node++) {
+      cluster.loop("datanode-" + node).limitDisk(Duration.ofHours(1));
+      var _ = volume.write(node * PAGE, MemorySegment.ofArray(new byte[PAGE]), false);
+      cluster.run(seconds(0.3));
+    }
+    cluster.run(seconds(45));
+
+    assertThat(evicted).contains("datanode-2").doesNotContain("datanode-1");
+  }
+
   @SeededTest(seeds = 2, nightly = 20)
   void aShallowQueueGetsItsShareBesideADeepOne(Random random) throws IOException {
     start(random);

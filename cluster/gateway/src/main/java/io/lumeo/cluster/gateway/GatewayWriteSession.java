@@ -449,16 +449,20 @@ final class GatewayWriteSession {
     // If most replicas stall, the cause is probably near the gateway. Load delays probes too.
     int factor = behind.size() > links.size() / 2 ? 3 : context.saturation().isLoaded() ? 2 : 1;
     var minWait = context.timings().replica().multipliedBy(factor);
-    var peerLatency =
-        links.stream()
-            .filter(link -> !behind.contains(link))
-            .map(link -> link.channel.pathLatency())
-            .max(Comparator.naturalOrder())
-            .orElse(Duration.ZERO);
-    var liveWait = Collections.max(List.of(minWait, peerLatency.multipliedBy(PEER_LATENCY_FACTOR)));
+    var liveWait =
+        Collections.max(List.of(minWait, peerLatency(behind).multipliedBy(PEER_LATENCY_FACTOR)));
     boolean lastCopy = links.size() - behind.size() < 2;
     return nodes(
         link -> link.lag.hasTimedOut(lastCopy, link.lag.isResponsive() ? liveWait : minWait));
+  }
+
+  /// The highest current latency of the other replicas' datanodes.
+  private Duration peerLatency(List<ReplicaProgress> suspects) {
+    return links.stream()
+        .filter(link -> !suspects.contains(link))
+        .map(link -> link.channel.pathLatency())
+        .max(Comparator.naturalOrder())
+        .orElse(Duration.ZERO);
   }
 
   private void evictUnlessBusy(ReplicaProgress link) {
@@ -487,8 +491,11 @@ final class GatewayWriteSession {
       var others = new ArrayList<>(waits);
       var own = others.remove(i);
       long othersNanos = others.stream().mapToLong(ReplicaLatency::nanos).max().orElseThrow();
-      if (context.slowDatanodes().recordAndCheck(links.get(i).replica.node(), own, othersNanos)) {
-        found.add(links.get(i));
+      var link = links.get(i);
+      // The totals count only replies, so they miss a replica that is too slow to have sent any.
+      if (context.slowDatanodes().recordAndCheck(link.replica.node(), own, othersNanos)
+          && own.slowNanos() > PEER_LATENCY_FACTOR / 2 * peerLatency(List.of(link)).toNanos()) {
+        found.add(link);
       }
     }
     return found;

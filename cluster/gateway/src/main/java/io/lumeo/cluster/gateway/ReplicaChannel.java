@@ -7,6 +7,8 @@ import io.lumeo.cluster.protocol.ReplicaLocation;
 import io.lumeo.cluster.protocol.flow.FlowControlWindow;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.List;
 import java.util.function.Consumer;
 
 /// Sends the requests of one write session to one replica, in order and within its datanode's
@@ -37,9 +39,7 @@ final class ReplicaChannel {
   private boolean awaitsWindow;
   private long releasesAtLastCheck = -1;
   private long silentSinceNanos;
-  private long countedUntilNanos;
-  private long pendingNanos;
-  private long slowNanos;
+  private ReplicaLatency latency = ReplicaLatency.NONE;
 
   /// @param volume the uuid, by which the window is shared
   ReplicaChannel(GatewayContext context, String volume, ReplicaLocation replica) {
@@ -49,14 +49,12 @@ final class ReplicaChannel {
   }
 
   void send(Call call) {
-    countPendingTime();
     unsent.add(call);
     awaitWindow();
   }
 
   /// Sends a small request that does not depend on any other.
   void sendImmediately(Call call) {
-    countPendingTime();
     transmit(call, false, () -> {});
   }
 
@@ -65,11 +63,9 @@ final class ReplicaChannel {
   }
 
   /// The latency of the last write to this datanode, of any extent, or the current wait for a reply
-  /// if that is longer. The wait counts only up to the timeout of a call.
+  /// if that is longer.
   Duration pathLatency() {
-    long waitNanos =
-        Math.min(window().stallTime().toNanos(), context.replicaCallTimeout().toNanos());
-    return Duration.ofNanos(Math.max(window().latency().toNanos(), waitNanos));
+    return Collections.max(List.of(window().latency(), window().stallTime()));
   }
 
   boolean awaitsReply() {
@@ -92,10 +88,8 @@ final class ReplicaChannel {
 
   /// Returns and resets the accumulated latency.
   ReplicaLatency takeLatency() {
-    countPendingTime();
-    var taken = new ReplicaLatency(pendingNanos, slowNanos);
-    pendingNanos = 0;
-    slowNanos = 0;
+    var taken = latency;
+    latency = ReplicaLatency.NONE;
     return taken;
   }
 
@@ -160,14 +154,12 @@ final class ReplicaChannel {
         .onComplete(
             context.network(viaBulk).call(replica.address(), call.request(), timeout()),
             _ -> {
-              countPendingTime();
               recordLatency();
               inFlight--;
               release.run();
               call.confirmed().run();
             },
             failure -> {
-              countPendingTime();
               call.failed().accept(failure);
               inFlight--;
               release.run();
@@ -180,22 +172,10 @@ final class ReplicaChannel {
     return Duration.ofNanos(Math.clamp(3 * window().latency().toNanos(), minNanos, 4 * minNanos));
   }
 
-  /// Counts a wait while it lasts. Otherwise a replica that has not replied yet would seem faster
-  /// than one that has.
-  private void countPendingTime() {
-    long now = context.loop().nanos();
-    if (inFlight > 0 || !unsent.isEmpty()) {
-      pendingNanos += now - countedUntilNanos;
-    }
-    countedUntilNanos = now;
-  }
-
   /// Measures from the previous reply, to exclude queueing time.
   private void recordLatency() {
     long now = context.loop().nanos();
-    if (ReplicaLatency.isSlow(now - silentSinceNanos, context.timings())) {
-      slowNanos += now - silentSinceNanos;
-    }
+    latency = latency.plus(now - silentSinceNanos, context.timings());
     silentSinceNanos = now;
   }
 }

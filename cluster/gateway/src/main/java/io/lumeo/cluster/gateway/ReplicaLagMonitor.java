@@ -77,13 +77,17 @@ final class ReplicaLagMonitor {
   /// Whether the replica has stalled the session for too long.
   ///
   /// @param lastCopy whether evicting it would leave one replica
-  /// @param minWait how long to wait in any case
+  /// @param minWait how long to wait in any case, up to the longest timeout, because the replicas
+  ///   from whose latency it derives may hang too
   boolean hasTimedOut(boolean lastCopy, Duration minWait) {
     int timeouts = lastCopy ? condition().lastCopyTimeouts : condition().timeouts;
+    long beats =
+        Math.clamp(
+            minWait.dividedBy(context.timings().heartbeat()),
+            timeouts * beatsPerTimeout,
+            Condition.BUSY.lastCopyTimeouts * beatsPerTimeout);
     // A stall is noticed one heartbeat after it began.
-    return stalledBeats
-        >= Math.max(minWait.dividedBy(context.timings().heartbeat()), timeouts * beatsPerTimeout)
-            - 1;
+    return stalledBeats >= beats - 1;
   }
 
   /// Asks the datanode; false if it does not answer.
