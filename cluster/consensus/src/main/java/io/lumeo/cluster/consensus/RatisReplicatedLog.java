@@ -198,6 +198,8 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
     log.running = true;
     log.runOnLoop(log::flushCommitIndex);
     log.runOnLoop(log::refreshAddresses);
+    // Damage is most likely after a power failure, or after work on a stopped machine.
+    var _ = log.verifyInBackground(log.verifier::verifyLatest);
     log.runOnLoop(log::scheduleVerification);
     log.runOnLoop(log::checkForStall);
     return log;

@@ -75,6 +75,18 @@ class CheckpointTransferTest {
   }
 
   @Test
+  void everyStartVerifiesTheCheckpoint() throws Exception {
+    try (var group = new RatisTestCluster(directory, "a")) {
+      leaderWithCheckpoint(group);
+      for (int start = 0; start < 2; start++) {
+        group.stop("a");
+        var state = group.start("a").state();
+        await().untilAsserted(() -> assertThat(state.verifications).hasPositiveValue());
+      }
+    }
+  }
+
+  @Test
   void damagedCheckpointIsNotSent() throws Exception {
     try (var group = new RatisTestCluster(directory, "a")) {
       var leader = leaderWithCheckpoint(group);

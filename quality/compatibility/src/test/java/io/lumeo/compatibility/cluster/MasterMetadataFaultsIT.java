@@ -269,6 +269,25 @@ class MasterMetadataFaultsIT {
     assertNothingLost();
   }
 
+  @Test
+  void tableFileOfAStoppedMasterIsDamaged() throws IOException {
+    startWithFiles();
+    var master = cluster.leader();
+    assertThat(cluster.stop(master)).isZero();
+    try (var file = new RandomAccessFile(tables(snapshots(master)).getFirst().toFile(), "rw")) {
+      file.writeLong(0);
+    }
+
+    cluster.start(master);
+    assertThat(cluster.process(master).awaitEnd()).isNotZero();
+    awaitLog(master, "the file metadata is damaged");
+    cluster.kill(master);
+    cluster.start(master);
+
+    awaitLog(master, "joined the Raft group");
+    assertNothingLost();
+  }
+
   /// Each master is killed once it has begun to migrate, and all are killed while their versions
   /// differ.
   @Test

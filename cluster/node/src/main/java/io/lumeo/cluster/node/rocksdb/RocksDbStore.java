@@ -422,7 +422,7 @@ public final class RocksDbStore implements KeyValueStore, Closeable {
     return status.getCode() == Status.Code.Corruption
             || UNREADABLE.matcher(String.valueOf(failure.getMessage())).find()
         ? new StorageException.Damaged(
-            "the file metadata is damaged (%s); at its next start, this master recovers it from its log or from the other masters"
+            "the file metadata is damaged (%s); check the disk. On starting, a master recovers it from its log or from the other masters"
                 .formatted(failure.getMessage()),
             failure)
         : new StorageException.Failed(
