@@ -134,6 +134,7 @@ class ClusterBackupTest {
       upload(cluster, "notes");
       cluster.refused(ExitCode.NOT_FOUND, "cluster restore");
       var taken = cluster.lumeo("cluster backup DIR/metadata");
+      assertThat(cluster.lumeo("backup list DIR/metadata")).contains("only other backups (1)");
       cluster.write("db", 0, 2);
       revokeAndAwait(cluster, "alice");
       upload(cluster, "later");

@@ -227,7 +227,7 @@ public final class ClusterCommands {
   @Command(
       name = "scrub",
       description = {
-        "Verify all checksums now, instead of waiting for the nightly scrub.",
+        "Verify the datanodes' checksums now, instead of waiting for the nightly scrub.",
         "Damaged blocks are repaired from other replicas. The exit code is 14 if any"
             + " damage was found."
       })
@@ -399,6 +399,7 @@ public final class ClusterCommands {
       name = "backup",
       description = {
         "Back up the cluster's metadata to a restic repository, and print the backup's path.",
+        "That path is inside the repository, not a file. 'lumeo backup verify TARGET' checks it.",
         "With --data, also back up all volumes and files, incrementally.",
         "The password comes from RESTIC_PASSWORD_FILE, RESTIC_PASSWORD_COMMAND or RESTIC_PASSWORD."
       })

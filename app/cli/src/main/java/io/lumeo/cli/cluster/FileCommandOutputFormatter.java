@@ -59,14 +59,14 @@ final class FileCommandOutputFormatter {
     var files = status.files();
     if (files != null) {
       printer.line(
-          "files:     %d of %s; %s, %s"
+          "files:     %d (%s); %s, %s"
               .formatted(
                   files.files(),
                   ByteSize.format(files.fileBytes()),
                   FileInfoFormatter.count(files.oldVersions(), "old version"),
                   FileInfoFormatter.count(files.uploads(), "unfinished upload")));
       printer.line("space:     " + segments(files));
-      printer.line("metadata:  about " + ByteSize.format(files.memoryBytes()) + " in each master");
+      printer.line("memory:    about " + ByteSize.format(files.memoryBytes()) + " in each master");
     }
   }
 

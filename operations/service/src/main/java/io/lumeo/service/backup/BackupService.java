@@ -148,6 +148,13 @@ public record BackupService(ServiceContext context) {
   public BackupList list(RepositoryOptions options) throws StorageSystemException, IOException {
     try (var session = options.open(context, "")) {
       var listing = session.list();
+      int others =
+          listing.backups().isEmpty() ? session.repository().snapshots().snapshots().size() : 0;
+      if (others > 0) {
+        context.warn(
+            "%s has no volume backups, only other backups (%d), such as a cluster's; 'restic snapshots' lists them"
+                .formatted(listing.repository(), others));
+      }
       var catalog = session.catalog().read();
       var unreadable = new TreeMap<String, String>();
       listing.unreadable().forEach((id, message) -> unreadable.put(id.toString(), message));
