@@ -20,6 +20,7 @@ import io.lumeo.cluster.network.TlsRpcTransport;
 import io.lumeo.cluster.node.rocksdb.RocksDbStateMachine;
 import io.lumeo.cluster.node.rocksdb.RocksDbStore;
 import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
@@ -33,6 +34,9 @@ import io.lumeo.cluster.protocol.VolumeLease;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.status.ClusterStatus;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.testing.TestTimeouts;
 import java.io.FilterOutputStream;
 import java.io.IOException;
@@ -61,6 +65,9 @@ import org.junit.jupiter.api.io.TempDir;
 /// A master with real Raft and RocksDB, whose disk stalls or fills up. Its clock moves only when
 /// the test says so.
 class MasterDiskTest {
+  /// Allows 3 MiB of metadata, or about 15,000 extents.
+  private static final long HEAP_BYTES = 8 << 20;
+
   private static final PeerIdentity CLIENT = new PeerIdentity(PeerIdentity.Role.ADMIN, "admin");
   private static final MasterRequest.GatewayStatus GATEWAY =
       new MasterRequest.GatewayStatus("gateway", "", "host", 1, "");
@@ -128,7 +135,7 @@ class MasterDiskTest {
                 ClusterTimeouts.STANDARD,
                 () -> ProtocolVersion.CURRENT,
                 ClusterMetadataCommandCodec::requiredVersion,
-                1L << 30));
+                HEAP_BYTES));
     await()
         .atMost(TestTimeouts.HANG)
         .ignoreExceptions()
@@ -172,12 +179,36 @@ class MasterDiskTest {
         .untilAsserted(() ->
             assertThatThrownBy(this::putAfterNextScan)
                 .hasMessageContaining("the metadata disk of master master-1 is nearly full"));
+    assertThat(problems()).contains(ProblemCode.MASTER_DISK_FULL);
     assertThat(call(LIST)).succeedsWithin(TestTimeouts.HANG);
     assertThat(change(new ClusterFileChange.Delete("bucket/first", FilePrecondition.NONE)))
         .succeedsWithin(TestTimeouts.HANG);
 
     isNearlyFull = false;
     await().atMost(TestTimeouts.HANG).ignoreExceptions().untilAsserted(this::putAfterNextScan);
+    assertThat(problems()).doesNotContain(ProblemCode.MASTER_DISK_FULL);
+  }
+
+  @Test
+  void statusWarnsBeforeTheMemoryLimitRefusesChanges() {
+    assertThat(problems()).doesNotContain(ProblemCode.MASTER_MEMORY_FULL);
+    for (int count = 0; !problems().contains(ProblemCode.MASTER_MEMORY_FULL); count++) {
+      var uuid = new UUID(2, count).toString();
+      var create =
+          new ClusterVolumeChange.Create(
+              uuid,
+              "large-" + count,
+              1000 * ExtentGeometry.STANDARD.extentBytes(),
+              ClusterVolumeChange.Options.thin(1),
+              new TreeSet<>());
+      assertThat(call(new ClusterAdminRequest.Submit(uuid, create)))
+          .succeedsWithin(TestTimeouts.HANG);
+    }
+  }
+
+  private List<ProblemCode> problems() {
+    var status = (ClusterStatus) call(new ClusterAdminRequest.GetStatus(false)).join();
+    return status.actionRequired().stream().map(Problem::code).toList();
   }
 
   private void putAfterNextScan() {

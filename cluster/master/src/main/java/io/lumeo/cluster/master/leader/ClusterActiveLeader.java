@@ -120,6 +120,7 @@ final class ClusterActiveLeader {
             repair,
             rebalancer,
             erasureCoding,
+            files,
             backupHandler,
             new MaintenanceModeMonitor(term),
             duplicateDetector);

@@ -1,6 +1,7 @@
 package io.lumeo.cluster.master.leader;
 
 import io.lumeo.cluster.master.MasterSettings;
+import io.lumeo.cluster.master.files.FileRequestHandler;
 import io.lumeo.cluster.master.lease.BlockedWriteTracker;
 import io.lumeo.cluster.master.lease.ExtentRecoveryManager;
 import io.lumeo.cluster.master.membership.DuplicateDatanodeDetector;
@@ -54,6 +55,7 @@ public final class ClusterStatusBuilder {
       RepairScheduler repair,
       Rebalancer rebalancer,
       ErasureCodingScheduler erasureCoding,
+      FileRequestHandler files,
       BackupRequestHandler backupHandler,
       MaintenanceModeMonitor maintenance,
       DuplicateDatanodeDetector duplicates) {}
@@ -112,6 +114,10 @@ public final class ClusterStatusBuilder {
     checkUnavailable(lost);
     checkStuckRecovery(leader.recovery().stuckExtents());
     problems.addAll(leader.blockedWrites().problems());
+    if (leader.files().isDiskNearlyFull()) {
+      problems.add(ClusterProblemFactory.masterDiskFull(masters.self()));
+    }
+    checkMemory();
     var needed = state.nodesNeededForWrites();
     datanodes.replaceAll(it ->
         needed.contains(it.status().node())
@@ -190,6 +196,12 @@ public final class ClusterStatusBuilder {
       problems.add(
           ClusterProblemFactory.extentsUnrecoverable(
               stuck.size(), String.join(", ", names(volumes))));
+    }
+  }
+
+  private void checkMemory() {
+    if (100.0 * state.memory().usedBytes() / settings.metadataLimitBytes() > FULL_PERCENT) {
+      problems.add(ClusterProblemFactory.masterMemoryFull(FULL_PERCENT));
     }
   }
 

@@ -77,6 +77,14 @@ public final class ClusterProblemFactory {
         RemedyAction.ACCEPT_CLOCK.of());
   }
 
+  public static Problem masterDiskFull(String node) {
+    return problem(ProblemCode.MASTER_DISK_FULL, Map.of("node", node));
+  }
+
+  public static Problem masterMemoryFull(int percent) {
+    return problem(ProblemCode.MASTER_MEMORY_FULL, Map.of("percent", percent));
+  }
+
   public static Problem masterDown(String node) {
     return problem(ProblemCode.MASTER_DOWN, Map.of("node", node));
   }
