@@ -23,11 +23,11 @@ record RbdClientVm(CephTestCluster rig, UserModeLinuxGuest guest)
     var host = new RbdClientVm(rig, UserModeLinuxGuest.bootConnected());
     try {
       host.guest.loadRbd();
-      // The guest does not see a directory in this host's memory.
-      host.shell(
-          "mkdir -p %1$s; mount -t tmpfs none %1$s".formatted(host.file("conf").getParent()));
+      // The guest does not see a directory in this host's memory. A mount there would be missing
+      // from the namespace of the newer Ceph.
+      host.shell("mkdir -p " + host.file("conf").getParent());
       for (var file : List.of(host.file("conf"), host.file("keyring"))) {
-        host.shell("cat >%s <<'END'\n%s\nEND".formatted(file, Files.readString(file)));
+        host.shell("[ -e %1$s ] || cat >%1$s <<'END'\n%2$s\nEND".formatted(file, Files.readString(file)));
       }
       return host;
     } catch (IOException | AssertionError e) {
