@@ -27,7 +27,8 @@ record RbdClientVm(CephTestCluster rig, UserModeLinuxGuest guest)
       // from the namespace of the newer Ceph.
       host.shell("mkdir -p " + host.file("conf").getParent());
       for (var file : List.of(host.file("conf"), host.file("keyring"))) {
-        host.shell("[ -e %1$s ] || cat >%1$s <<'END'\n%2$s\nEND".formatted(file, Files.readString(file)));
+        host.shell(
+            "[ -e %1$s ] || cat >%1$s <<'END'\n%2$s\nEND".formatted(file, Files.readString(file)));
       }
       return host;
     } catch (IOException | AssertionError e) {
