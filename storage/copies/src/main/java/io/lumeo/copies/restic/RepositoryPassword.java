@@ -47,7 +47,7 @@ public final class RepositoryPassword {
         .apply("RESTIC_PASSWORD")
         .orElseThrow(() ->
             new InvalidArgument(
-                "the repository needs a password; set RESTIC_PASSWORD_FILE, RESTIC_PASSWORD_COMMAND or RESTIC_PASSWORD ('lumeo backup' also has --password-file, and a policy has passwordFile)"));
+                "the repository needs a password; set RESTIC_PASSWORD_FILE, RESTIC_PASSWORD_COMMAND or RESTIC_PASSWORD, a policy's passwordFile, or --password-file if the command has that option"));
   }
 
   private static String fromFile(Path file) throws StorageSystemException {
