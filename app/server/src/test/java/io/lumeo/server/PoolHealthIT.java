@@ -48,6 +48,7 @@ class PoolHealthIT {
     try (var disk = SmallTmpfs.mount(directory, 128);
         var server = new Server("")) {
       server.poll();
+      assertThat(directory.resolve("state/audit.reserve")).hasSize(8L * MIB);
       assertThat(lumeo("doctor")).doesNotContain("disk");
 
       var other = directory.resolve("other");

@@ -238,6 +238,8 @@ public final class Agent implements AutoCloseable {
         "agent.start",
         AuditResult.DONE,
         "%s".formatted(HumanFormat.count(configuration().hosts().size(), "host")));
+    // Before any work, so that the disk may fill up as soon as the agent is ready.
+    audit.reserve().refill();
     var jobs = new LoopGroup();
     // One loop per job, so that alerts wait neither for a broken forecast nor for an audit check.
     for (var job : monitoring.jobs()) {
