@@ -19,7 +19,7 @@ import io.lumeo.cluster.network.CertificateService;
 import io.lumeo.cluster.network.ConsensusProvider;
 import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.network.TlsRpcTransport;
-import io.lumeo.cluster.node.rocksdb.RocksDbStore;
+import io.lumeo.cluster.node.rocksdb.MasterDiskMonitor;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.MasterClient;
@@ -44,15 +44,14 @@ final class MasterBootstrap implements NodeHealthReporter {
   private static final System.Logger LOG = System.getLogger(MasterBootstrap.class.getName());
   private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(1);
   private static final Duration JOIN_RETRY_DELAY = Duration.ofSeconds(2);
-  private static final Duration DISK_CHECK_INTERVAL = Duration.ofSeconds(5);
 
   private final ReplicatedLog log;
   private final Master master;
   private final MasterStateMachine machine;
-  private RocksDbStore.DiskUsage disk;
+  private final MasterDiskMonitor disk;
 
   private MasterBootstrap(
-      ReplicatedLog log, Master master, MasterStateMachine machine, RocksDbStore.DiskUsage disk) {
+      ReplicatedLog log, Master master, MasterStateMachine machine, MasterDiskMonitor disk) {
     this.disk = disk;
     this.log = log;
     this.master = master;
@@ -82,6 +81,7 @@ final class MasterBootstrap implements NodeHealthReporter {
     node.register(raft.stored());
     var log = node.register(raft.log());
     var versions = new PeerVersionTracker(loop, network, log, node.onFatal());
+    var disk = new MasterDiskMonitor(loop, raft.stored().store());
     var own =
         new MasterSettings(
             credentials.clusterUuid(),
@@ -107,6 +107,7 @@ final class MasterBootstrap implements NodeHealthReporter {
       });
       master.start();
       versions.start();
+      disk.start();
       CertificateRenewer.start(loop, network, credentials, List.of(configuration.endpoint()));
       if (mustJoin) {
         var others = new MasterClient(loop, network, configuration.masters());
@@ -115,11 +116,10 @@ final class MasterBootstrap implements NodeHealthReporter {
     });
     var logged =
         new AuditLoggingService(master, raft.state(), () -> log.leaderTerm() > 0, node.requests());
-    var service = new CertificateService(loop, ca, credentials, master, versions.wrap(logged));
+    var service =
+        new CertificateService(loop, ca, credentials, master, versions.wrap(disk.wrap(logged)));
     var calls = new BlockingClusterClient(loop, network, configuration.endpoint());
-    var store = raft.stored().store();
-    var monitor = new MasterBootstrap(log, master, raft.state(), store.diskUsage());
-    loop.execute(() -> monitor.scheduleDiskCheck(loop, store));
+    var monitor = new MasterBootstrap(log, master, raft.state(), disk);
     node.listen(loop, credentials, service, monitor, routes(calls, new RaftRoutes(loop, log)));
   }
 
@@ -160,19 +160,6 @@ final class MasterBootstrap implements NodeHealthReporter {
         });
   }
 
-  private void scheduleDiskCheck(EventLoop loop, RocksDbStore store) {
-    loop.schedule(
-        DISK_CHECK_INTERVAL,
-        () ->
-            loop.onComplete(
-                loop.runBlocking(store::diskUsage),
-                usage -> {
-                  disk = usage;
-                  scheduleDiskCheck(loop, store);
-                },
-                loop::fatal));
-  }
-
   @Override
   public List<String> problems() {
     var status = log.status();
@@ -206,12 +193,14 @@ final class MasterBootstrap implements NodeHealthReporter {
         "file_metadata_ratio",
         "Fraction of the metadata memory limit in use; new files are rejected when it reaches 1.",
         stats.fileMemoryRatio());
-    metrics.gauge("file_metadata_bytes", "Size of the file metadata on disk.", disk.sizeBytes());
-    metrics.gauge("metadata_disk_free_bytes", "Free space on the metadata disk.", disk.freeBytes());
+    var usage = disk.usage();
+    metrics.gauge("file_metadata_bytes", "Size of the file metadata on disk.", usage.sizeBytes());
+    metrics.gauge(
+        "metadata_disk_free_bytes", "Free space on the metadata disk.", usage.freeBytes());
     metrics.gauge(
         "metadata_disk_reserve_bytes",
         "Free space below which the leader rejects new files.",
-        disk.reserveBytes());
+        usage.reserveBytes());
     metrics.counter("api_requests", "Requests handled.", stats.requests());
     metrics.gauge("api_latency_ms", "Recent mean request latency.", stats.apiLatencyMillis());
     metrics.gauge(

@@ -179,14 +179,12 @@ class MasterDiskTest {
         .untilAsserted(() ->
             assertThatThrownBy(this::putAfterNextScan)
                 .hasMessageContaining("the metadata disk of master master-1 is nearly full"));
-    assertThat(problems()).contains(ProblemCode.MASTER_DISK_FULL);
     assertThat(call(LIST)).succeedsWithin(TestTimeouts.HANG);
     assertThat(change(new ClusterFileChange.Delete("bucket/first", FilePrecondition.NONE)))
         .succeedsWithin(TestTimeouts.HANG);
 
     isNearlyFull = false;
     await().atMost(TestTimeouts.HANG).ignoreExceptions().untilAsserted(this::putAfterNextScan);
-    assertThat(problems()).doesNotContain(ProblemCode.MASTER_DISK_FULL);
   }
 
   @Test

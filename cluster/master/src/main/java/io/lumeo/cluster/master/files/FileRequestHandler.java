@@ -59,11 +59,6 @@ public final class FileRequestHandler {
     }
   }
 
-  /// Whether new files are refused for lack of space on this master's metadata disk.
-  public boolean isDiskNearlyFull() {
-    return collector.isDiskNearlyFull();
-  }
-
   public CompletableFuture<? extends Record> handle(ClusterFileRequest<?> request) {
     collector.start();
     erasureCoding.start();
@@ -131,7 +126,7 @@ public final class FileRequestHandler {
               .of()
               .withInstruction("correct it, or confirm it with '{command}'"));
     }
-    if (isDiskNearlyFull()
+    if (collector.isDiskNearlyFull()
         && term.state()
                 .memory()
                 .growthBytes(new ClusterMetadataCommand.ChangeFiles(id, change, Instant.EPOCH))

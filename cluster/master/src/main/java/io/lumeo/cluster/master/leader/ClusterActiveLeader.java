@@ -120,7 +120,6 @@ final class ClusterActiveLeader {
             repair,
             rebalancer,
             erasureCoding,
-            files,
             backupHandler,
             new MaintenanceModeMonitor(term),
             duplicateDetector);

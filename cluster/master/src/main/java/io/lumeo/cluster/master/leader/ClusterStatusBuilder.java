@@ -1,7 +1,6 @@
 package io.lumeo.cluster.master.leader;
 
 import io.lumeo.cluster.master.MasterSettings;
-import io.lumeo.cluster.master.files.FileRequestHandler;
 import io.lumeo.cluster.master.lease.BlockedWriteTracker;
 import io.lumeo.cluster.master.lease.ExtentRecoveryManager;
 import io.lumeo.cluster.master.membership.DuplicateDatanodeDetector;
@@ -55,7 +54,6 @@ public final class ClusterStatusBuilder {
       RepairScheduler repair,
       Rebalancer rebalancer,
       ErasureCodingScheduler erasureCoding,
-      FileRequestHandler files,
       BackupRequestHandler backupHandler,
       MaintenanceModeMonitor maintenance,
       DuplicateDatanodeDetector duplicates) {}
@@ -114,9 +112,6 @@ public final class ClusterStatusBuilder {
     checkUnavailable(lost);
     checkStuckRecovery(leader.recovery().stuckExtents());
     problems.addAll(leader.blockedWrites().problems());
-    if (leader.files().isDiskNearlyFull()) {
-      problems.add(ClusterProblemFactory.masterDiskFull(masters.self()));
-    }
     checkMemory();
     var needed = state.nodesNeededForWrites();
     datanodes.replaceAll(it ->

@@ -66,6 +66,11 @@ public final class RocksDbStore implements KeyValueStore, Closeable {
     public long reserveBytes() {
       return Math.max(MIN_FREE_BYTES, sizeBytes / 4);
     }
+
+    /// Whether less than the reserve is free.
+    public boolean isNearlyFull() {
+      return freeBytes < reserveBytes();
+    }
   }
 
   /// A call to the open database.
@@ -166,7 +171,7 @@ public final class RocksDbStore implements KeyValueStore, Closeable {
   @Override
   public boolean isNearlyFull() {
     var usage = diskUsage();
-    return live.db != null && usage.freeBytes() < usage.reserveBytes();
+    return live.db != null && usage.isNearlyFull();
   }
 
   /// Measures the store, and may wait for the disk.
