@@ -135,6 +135,7 @@ class ClusterBackupTest {
       cluster.refused(ExitCode.NOT_FOUND, "cluster restore");
       var taken = cluster.lumeo("cluster backup DIR/metadata");
       assertThat(cluster.lumeo("backup list DIR/metadata")).contains("only other backups (1)");
+      cluster.refused(ExitCode.NOT_FOUND, "backup verify DIR/metadata/data_backup_20200101_000000");
       cluster.write("db", 0, 2);
       revokeAndAwait(cluster, "alice");
       upload(cluster, "later");
@@ -248,13 +249,15 @@ class ClusterBackupTest {
       cluster.write("db", BLOCK, 1);
       cluster.lumeo("snapshot create db@monday");
       upload(cluster, "notes");
-      backUp(cluster, "--data DIR/data");
+      var firstPath = backUp(cluster, "--data DIR/data");
       String second;
       try (var device = cluster.connect("db")) {
         device.write(0, MemorySegment.ofArray(new byte[] {2}));
         second = cluster.lumeo("cluster backup --data DIR/data -o json");
         device.writeThrough(0, MemorySegment.ofArray(new byte[] {3}));
       }
+      assertThat(cluster.lumeo("backup verify " + firstPath)).contains("verified: 1, damaged: 0");
+      assertThat(cluster.lumeo("backup verify DIR/data")).contains("verified: 2, damaged: 0");
       upload(cluster, "notes");
 
       var summary = Json.read(second.getBytes(UTF_8));

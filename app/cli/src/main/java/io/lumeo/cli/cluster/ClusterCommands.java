@@ -399,7 +399,7 @@ public final class ClusterCommands {
       name = "backup",
       description = {
         "Back up the cluster's metadata to a restic repository, and print the backup's path.",
-        "That path is inside the repository, not a file. 'lumeo backup verify TARGET' checks it.",
+        "That path is inside the repository, not a file. 'lumeo backup verify PATH' checks it.",
         "With --data, also back up all volumes and files, incrementally.",
         "The password comes from RESTIC_PASSWORD_FILE, RESTIC_PASSWORD_COMMAND or RESTIC_PASSWORD."
       })

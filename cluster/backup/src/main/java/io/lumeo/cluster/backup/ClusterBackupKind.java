@@ -24,6 +24,11 @@ public enum ClusterBackupKind {
     this.suffix = suffix;
   }
 
+  /// The kind of the backup with a valid name.
+  static ClusterBackupKind of(String name) {
+    return DATA.isName(name) ? DATA : METADATA;
+  }
+
   String prefix() {
     return prefix;
   }

@@ -6,6 +6,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.copies.backup.BackupVersion;
+import io.lumeo.copies.backup.ClusterBackupPath;
 import io.lumeo.copies.objects.ObjectStore;
 import io.lumeo.copies.objects.ObjectStores;
 import io.lumeo.copies.objects.RateLimiter;
@@ -19,7 +20,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -74,14 +74,11 @@ public final class ClusterBackupLocation implements Closeable {
       location.store = new LocalBackupStore(path.resolveSibling(""));
       return location;
     }
-    var kind =
-        Arrays.stream(ClusterBackupKind.values())
-            .filter(it -> it.isName(name) && text.contains("/" + name))
-            .findAny();
+    var backup = ClusterBackupPath.parse(text);
     return new ClusterBackupLocation(
-        kind.isEmpty() ? text : text.substring(0, text.lastIndexOf("/" + name)),
+        backup.map(ClusterBackupPath::repository).orElse(text),
         environment,
-        kind.map(it -> new BackupId(it, name)).orElse(null));
+        backup.map(it -> new BackupId(ClusterBackupKind.of(it.name()), it.name())).orElse(null));
   }
 
   /// Sets the monitor that shows and cancels the retries during an outage of a bucket.

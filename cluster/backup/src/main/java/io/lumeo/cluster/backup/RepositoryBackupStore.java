@@ -1,5 +1,7 @@
 package io.lumeo.cluster.backup;
 
+import static io.lumeo.copies.backup.ClusterBackupPath.TAG;
+
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.backup.BackupCatalog;
@@ -36,7 +38,6 @@ import org.jspecify.annotations.Nullable;
 /// directory, so `restic restore` produces what [LocalBackupStore] reads. Backups are published
 /// atomically and durably.
 final class RepositoryBackupStore implements ClusterBackupStore {
-  private static final String TAG = "lumeo.cluster-backup";
   private static final String SEQUENCE = "lumeo.sequence";
   private static final int BLOB_BYTES = 1 << 20;
 

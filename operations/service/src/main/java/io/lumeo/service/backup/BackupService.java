@@ -4,8 +4,10 @@ import io.lumeo.agent.backup.LastBackupRecorder;
 import io.lumeo.agent.backup.RepositorySession;
 import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.agent.change.ChangeService;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.copies.backup.BackupListing;
+import io.lumeo.copies.backup.ClusterBackupPath;
 import io.lumeo.copies.backup.VerificationReport;
 import io.lumeo.copies.backup.VolumeBackup;
 import io.lumeo.copies.objects.ObjectLockRequest;
@@ -22,6 +24,7 @@ import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -148,9 +151,8 @@ public record BackupService(ServiceContext context) {
   public BackupList list(RepositoryOptions options) throws StorageSystemException, IOException {
     try (var session = options.open(context, "")) {
       var listing = session.list();
-      int others =
-          listing.backups().isEmpty() ? session.repository().snapshots().snapshots().size() : 0;
-      if (others > 0) {
+      int others = listing.otherSnapshots().size();
+      if (listing.backups().isEmpty() && others > 0) {
         context.warn(
             "%s has no volume backups, only other backups (%d), such as a cluster's; 'restic snapshots' lists them"
                 .formatted(listing.repository(), others));
@@ -166,17 +168,23 @@ public record BackupService(ServiceContext context) {
 
   /// Verifies backups. Damaged ones no longer count for their volumes.
   ///
+  /// @param options its repository may be a [ClusterBackupPath], which selects that backup
   /// @param names empty for everything in the repository, including restic's own snapshots
   /// @throws StorageSystemException if the repository cannot be opened or a backup does not exist
   /// @throws IOException if the configuration is unreadable or invalid
   public VerificationReport verify(
       RepositoryOptions options, List<String> names, RepositoryChecker.DataSample sample)
       throws StorageSystemException, IOException {
-    try (var session = options.open(context, "");
+    var path = ClusterBackupPath.parse(options.repository());
+    var repository = path.map(ClusterBackupPath::repository).orElse(options.repository());
+    try (var session = JsonRecordMapper.with(options, "repository", repository).open(context, "");
         var progress = context.progress(ProgressActivity.TRANSFER)) {
       var listing = session.list();
-      var chosen = find(session, listing, names).keySet();
-      Predicate<ResticId> isChosen = id -> names.isEmpty() || chosen.contains(id);
+      var chosen = new HashSet<>(find(session, listing, names).keySet());
+      if (path.isPresent()) {
+        chosen.add(findClusterBackup(listing, path.get()));
+      }
+      Predicate<ResticId> isChosen = id -> chosen.isEmpty() || chosen.contains(id);
       var report =
           VerificationReport.run(
               session.repository(), snapshot -> isChosen.test(snapshot.id()), sample, progress);
@@ -339,6 +347,21 @@ public record BackupService(ServiceContext context) {
       }
     }
     return found;
+  }
+
+  private static ResticId findClusterBackup(BackupListing listing, ClusterBackupPath path)
+      throws StorageSystemException {
+    var found = listing.otherSnapshots().stream().filter(path::matches).findAny();
+    if (found.isPresent()) {
+      return found.get().id();
+    }
+    if (!listing.unreadable().isEmpty()) {
+      throw new StorageSystemException.Damaged(
+          "cannot find %s because a backup is unreadable; verify all of %s to see the damage"
+              .formatted(path.name(), listing.repository()));
+    }
+    throw new StorageSystemException.NotFound(
+        "%s has no backup named %s".formatted(listing.repository(), path.name()));
   }
 
   /// A machine without storage can use a repository too.

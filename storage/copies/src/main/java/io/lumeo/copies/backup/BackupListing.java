@@ -22,21 +22,29 @@ import java.util.stream.Collectors;
 ///
 /// @param repository its display name
 /// @param backups by date; [VolumeBackup#timeline] gives their true order
+/// @param otherSnapshots those that are not volume backups, such as a cluster's
 /// @param unreadable an error message for each damaged snapshot file, by its ID
 public record BackupListing(
     String repository,
     List<VolumeBackup> backups,
+    List<ResticSnapshot> otherSnapshots,
     Map<ResticId, String> unreadable,
     Instant listedAt) {
   private static final Pattern ID_PREFIX = Pattern.compile("[0-9a-f]{4,64}");
 
-  /// Lists the backups, without the other snapshots in the repository.
+  /// Lists the snapshots in a repository.
   ///
   /// @throws StorageSystemException if the repository is inaccessible
   public static BackupListing read(ResticRepository repository) throws StorageSystemException {
     var listing = repository.snapshots();
     return new BackupListing(
-        repository.name(), backupsIn(listing.snapshots()), listing.unreadable(), repository.now());
+        repository.name(),
+        backupsIn(listing.snapshots()),
+        listing.snapshots().stream()
+            .filter(snapshot -> VolumeBackup.of(snapshot).isEmpty())
+            .toList(),
+        listing.unreadable(),
+        repository.now());
   }
 
   static List<VolumeBackup> backupsIn(List<ResticSnapshot> snapshots) {
@@ -46,7 +54,7 @@ public record BackupListing(
   /// The listing with only some of its backups.
   public BackupListing filter(Predicate<VolumeBackup> filter) {
     return new BackupListing(
-        repository, backups.stream().filter(filter).toList(), unreadable, listedAt);
+        repository, backups.stream().filter(filter).toList(), otherSnapshots, unreadable, listedAt);
   }
 
   /// Finds a backup.

@@ -163,6 +163,7 @@ class VolumeBackupTest {
         new BackupListing(
             "it",
             List.of(tuesday, JsonRecordMapper.with(tuesday, "history", "other")),
+            List.of(),
             Map.of(),
             listing.listedAt());
 
@@ -283,7 +284,7 @@ class VolumeBackupTest {
     var newer = JsonRecordMapper.with(tuesday, "sequence", 2L);
 
     assertThat(
-            new BackupListing("it", List.of(newer, misdated), Map.of(), newer.takenAt())
+            new BackupListing("it", List.of(newer, misdated), List.of(), Map.of(), newer.takenAt())
                 .find("home@latest"))
         .isEqualTo(newer);
     assertThatThrownBy(() ->
