@@ -20,6 +20,7 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.PlanOutcome;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -210,9 +211,30 @@ public final class AutoExtendRun {
         return;
       }
     }
-    if (act(item, item.verb(), item.change(grow.toBytes()), grow.reason())
-        && item.growsFileSystem()) {
+    var result =
+        context.attempt(intent(item, item.verb()), item.change(grow.toBytes()), grow.reason());
+    if (result.isSuccess() && item.growsFileSystem()) {
       filledBytes.put(item.uuid(), grow.toBytes());
+    } else if (wasExtendedConcurrently(item, result)) {
+      result =
+          new JobActionResult.Done(PlanOutcome.Result.UNCHANGED, "it was extended in the meantime");
+    }
+    reportFailure(item, recordResult(item, result), grow.reason());
+  }
+
+  /// Whether an object has grown although the attempt changed nothing, because the storage system
+  /// or an administrator extended it first. The next poll decides whether that was enough.
+  private boolean wasExtendedConcurrently(AutoExtendCandidate item, JobActionResult result) {
+    boolean changedNothing =
+        result instanceof JobActionResult.Refused
+            || (result instanceof JobActionResult.Failed failed && !failed.uncertain());
+    try {
+      return changedNothing
+          && reload(item, context.system().inventory())
+              .filter(it -> it.facts().sizeBytes() > item.facts().sizeBytes())
+              .isPresent();
+    } catch (StorageSystemException unknown) {
+      return false; // the attempt's own error is reported
     }
   }
 
@@ -255,14 +277,23 @@ public final class AutoExtendRun {
   private boolean act(AutoExtendCandidate item, String verb, Change change, String reason)
       throws IOException {
     var result = attempt(item, verb, change, reason);
+    reportFailure(item, result, reason);
+    return result.isSuccess();
+  }
+
+  /// Opens the problem of a failed extension, or resolves it after a success.
+  private void reportFailure(AutoExtendCandidate item, JobActionResult result, String reason) {
     var failure = result.isSuccess() ? null : "%s; %s".formatted(reason, result.message());
     context.report(EXTENSION_FAILED, item.name(), failure);
-    return result.isSuccess();
   }
 
   private JobActionResult attempt(
       AutoExtendCandidate item, String verb, Change change, String reason) throws IOException {
-    var result = report.add(item.name(), context.attempt(intent(item, verb), change, reason));
+    return recordResult(item, context.attempt(intent(item, verb), change, reason));
+  }
+
+  private JobActionResult recordResult(AutoExtendCandidate item, JobActionResult result) {
+    report.add(item.name(), result);
     if (result.isSuccess()) {
       backoff.succeeded(item.name());
     } else {

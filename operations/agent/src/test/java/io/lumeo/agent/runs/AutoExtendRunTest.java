@@ -16,6 +16,7 @@ import io.lumeo.policies.AutoExtendTargetKind;
 import io.lumeo.policies.SizeOrPercent;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
+import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.RaidLayout;
@@ -23,6 +24,7 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Plan;
 import io.lumeo.testing.InMemoryStorageSystem;
 import io.lumeo.testing.InMemoryStorageSystem.InjectedFault;
 import io.lumeo.testing.ScriptedCommandRunner;
@@ -128,6 +130,39 @@ class AutoExtendRunTest {
           assertThat(entry.reason()).contains("vg0/thin data is 80 % full, at or over 80 %");
         });
     assertThat(grow(POOLS).lines()).isEmpty();
+  }
+
+  @Test
+  void poolThatExtendsItselfFirstCausesNoProblemAndNoBackoff() throws Exception {
+    var selfExtending =
+        new ForwardingStorageSystem(system) {
+          @Override
+          public Plan plan(Change change) throws StorageSystemException {
+            if (thin().data().sizeBytes() == 10 * GIB) {
+              apply(
+                  super.plan(new Change.ExtendPoolData(thin().uuid(), 15 * GIB)),
+                  ProgressMonitor.none());
+              // Like a Lumeo pool. The in-memory system would plan no change.
+              throw new StorageSystemException.InvalidArgument("cannot shrink the pool's data");
+            }
+            return super.plan(change);
+          }
+
+          @Override
+          public Plan planFromCachedState(Change change) throws StorageSystemException {
+            return plan(change);
+          }
+        };
+    growth = new AutoExtendRun(fixture.on(AgentFixture.host(selfExtending)));
+    system.write(home, 8 * GIB);
+
+    var report = grow(POOLS);
+
+    assertThat(problems()).isEmpty();
+    assertThat(report.detail()).contains("extended in the meantime");
+    system.write(home, 4 * GIB);
+    grow(POOLS);
+    assertThat(thin().data().sizeBytes()).isEqualTo(18 * GIB);
   }
 
   @Test
