@@ -180,7 +180,9 @@ class RepositoryTest {
   @ParameterizedTest
   @CsvSource({
     "wire-1.1.txt, 96b477ab51f445bc196b91286518f7f6d29963d7025b132fa0cda71abf5aeff9",
-    "log-1.1.txt, c20738eeb621f048505457e70462f8766fc92d61c185cdef9ea2c1a9e060ac22"
+    "log-1.1.txt, c20738eeb621f048505457e70462f8766fc92d61c185cdef9ea2c1a9e060ac22",
+    "wire-1.2.txt, ed6990ee54ea47cd239b325caa2111b7686e2223d79eef6c0491fb47730455c3",
+    "log-1.2.txt, f719bc882002852b8e32766f2e270b0b4a36e603c564a30fec95406927a8f708"
   })
   void releasedProtocolRecordingsAreUnchanged(String name, String sha256) throws IOException {
     var recording = files().stream().filter(file -> file.endsWith(name)).findFirst().orElseThrow();
