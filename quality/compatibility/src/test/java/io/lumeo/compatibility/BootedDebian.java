@@ -2,6 +2,7 @@ package io.lumeo.compatibility;
 
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.rig.FetchedTools;
 import io.lumeo.testing.rig.PrivateMountNamespace;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -65,7 +66,7 @@ public final class BootedDebian implements AutoCloseable {
             "--include=" + packages,
             suite(),
             tree,
-            "/etc/apt/sources.list.d/debian.sources")
+            FetchedTools.mirror())
         .expectSuccess();
   }
 

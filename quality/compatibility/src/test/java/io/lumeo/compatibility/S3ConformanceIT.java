@@ -9,6 +9,7 @@ import io.lumeo.compatibility.cluster.S3Cluster;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.rig.FetchedTools;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -135,7 +136,7 @@ class S3ConformanceIT {
 
   private static Path pytest(Path settings, String selection, String reportName)
       throws IOException {
-    var home = S3Cluster.fetched("s3-tests");
+    var home = FetchedTools.path("s3-tests");
     var report = Files.createDirectories(Path.of("target")).resolve(reportName);
     Files.deleteIfExists(report);
     // Pytest's own tracebacks would reparse the suite's 20,000 lines on each failure. SDK retries

@@ -6,6 +6,7 @@ import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.compatibility.cluster.S3Cluster;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
+import io.lumeo.testing.rig.FetchedTools;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -121,7 +122,7 @@ class BackupInBucketIT {
         new BackupRig(
             directory,
             "s3:" + endpoint + "/backups/host+1",
-            S3Cluster.fetched("restic"),
+            FetchedTools.path("restic"),
             8 * MIB + 4096);
     rig.variables.putAll(
         Map.of(
@@ -135,7 +136,7 @@ class BackupInBucketIT {
   }
 
   private ExternalTool.Background startMinio() {
-    return ExternalTool.of(List.of(S3Cluster.fetched("minio").toString()))
+    return ExternalTool.of(List.of(FetchedTools.path("minio").toString()))
         .with("MINIO_ROOT_USER", MINIO_KEY.id())
         .with("MINIO_ROOT_PASSWORD", MINIO_KEY.secret())
         .with("MINIO_REGION", REGION)

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.ExitCode;
-import io.lumeo.compatibility.cluster.S3Cluster;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.SeededTest;
+import io.lumeo.testing.rig.FetchedTools;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -177,7 +177,7 @@ class ResticRepositoryIT {
   void aNewerResticRestoresALargeVolumeSparsely() throws IOException {
     long size = 513L << 30;
     repository = directory.resolve("repository");
-    var rig = new BackupRig(directory, repository.toString(), S3Cluster.fetched("restic"), size);
+    var rig = new BackupRig(directory, repository.toString(), FetchedTools.path("restic"), size);
     rig.write(size - 4, "last".getBytes(UTF_8));
     rig.ok("backup create v REPO");
 

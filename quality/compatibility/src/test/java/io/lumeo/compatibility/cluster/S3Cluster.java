@@ -88,13 +88,6 @@ public record S3Cluster(InProcessCluster nodes, Path certificate) implements Clo
     return Key.of(lumeo("access-key create " + arguments));
   }
 
-  /// Returns the path of a nightly-only dependency, fetching it on first use.
-  public static Path fetched(String what) {
-    var script = Path.of(System.getProperty("lumeo.root"), "quality/rig/fetch-tools");
-    return Path.of(
-        ExternalTool.of(List.of(script.toString())).run(what).expectSuccess().stdout().strip());
-  }
-
   /// A program that has a key in its environment.
   public static ExternalTool client(Key key, String... command) {
     return ExternalTool.of(List.of(command))

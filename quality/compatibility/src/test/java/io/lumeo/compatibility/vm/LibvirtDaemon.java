@@ -3,8 +3,7 @@ package io.lumeo.compatibility.vm;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.testing.ExternalTool;
-import io.lumeo.testing.RepositoryPaths;
-import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.rig.FetchedTools;
 import io.lumeo.testing.rig.PrivateMountNamespace;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -86,7 +85,7 @@ public final class LibvirtDaemon implements AutoCloseable {
 
   /// Starts the given release, and waits until it answers.
   public static LibvirtDaemon start(Path directory, Release release) throws IOException {
-    var initramfs = fetch();
+    var initramfs = FetchedTools.path("vm");
     var usr =
         release == Release.INSTALLED ? Path.of("/usr") : initramfs.resolve("../../usr").normalize();
     var id = UUID.randomUUID();
@@ -161,11 +160,5 @@ public final class LibvirtDaemon implements AutoCloseable {
     processes.forEach(ProcessHandle::destroyForcibly);
     await().until(() -> processes.stream().noneMatch(ProcessHandle::isAlive));
     process.close();
-  }
-
-  private static Path fetch() {
-    var script = RepositoryPaths.root().resolve("quality/rig/fetch-tools").toString();
-    var fetched = ExternalTool.of(List.of(script)).within(TestTimeouts.LONG_JOB).run("vm");
-    return Path.of(fetched.expectSuccess().stdout().strip());
   }
 }

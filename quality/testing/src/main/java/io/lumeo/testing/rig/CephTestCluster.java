@@ -7,9 +7,6 @@ import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.LocalCommandRunner;
-import io.lumeo.testing.ExternalTool;
-import io.lumeo.testing.RepositoryPaths;
-import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -64,18 +61,11 @@ public final class CephTestCluster implements AutoCloseable {
       if (this == INSTALLED) {
         return List.of();
       }
-      ExternalTool.of(List.of(RepositoryPaths.root().resolve("quality/rig/fetch-tools").toString()))
-          .within(TestTimeouts.LONG_JOB)
-          .run("ceph")
-          .expectSuccess();
-      var tools =
-          System.getenv()
-              .getOrDefault("LUMEO_TOOLS", System.getProperty("user.home") + "/.cache/lumeo/tools");
+      var root = FetchedTools.path("ceph");
       // Its OSDs look for their plug-ins by a relative path.
       var command = new ArrayList<>(PrivateMountNamespace.with());
       command.addAll(
-          List.of(
-              "sh", "-c", "mount --bind \"$0\" /usr && cd / && exec \"$@\"", tools + "/ceph/usr"));
+          List.of("sh", "-c", "mount --bind \"$0\" /usr && cd / && exec \"$@\"", root + "/usr"));
       return command;
     }
   }
