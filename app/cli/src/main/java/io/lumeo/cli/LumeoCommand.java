@@ -128,6 +128,9 @@ public final class LumeoCommand {
       boolean instantiate =
           List.of(called, verb).contains(entry.name()) || called.equals(COMPLETION);
       var command = new CommandLine(instantiate ? entry.command().get() : CommandSpec.create());
+      if (!command.getCommandSpec().isAddMethodSubcommands()) {
+        addMethodSubcommands(command, verb, entries);
+      }
       var usage = command.getCommandSpec().name(entry.simpleName()).usageMessage();
       usage.description(
           Stream.concat(Stream.of(entry.description()), Arrays.stream(usage.description()))
@@ -146,6 +149,27 @@ public final class LumeoCommand {
         .setExecutionExceptionHandler((e, _, _) -> lumeo.fail(e));
     HelpLayout.applyTo(line);
     return line;
+  }
+
+  /// Completes a large group, which sets `addMethodSubcommands = false` because reading the
+  /// annotations of all its methods takes longer than most commands run. They are needed only for
+  /// help and suggestions.
+  ///
+  /// @param verb the first two arguments, such as `volume list`
+  private static void addMethodSubcommands(
+      CommandLine group, String verb, List<SubcommandDefinition> entries) {
+    if (entries.stream().anyMatch(entry -> entry.name().equals(verb))) {
+      return;
+    }
+    var methods =
+        CommandLine.getCommandMethods(group.getCommandSpec().userObject().getClass(), null);
+    var called =
+        methods.stream()
+            .filter(method ->
+                verb.equals(
+                    group.getCommandName() + " " + method.getAnnotation(Command.class).name()))
+            .toList();
+    (called.isEmpty() ? methods : called).forEach(group::addSubcommand);
   }
 
   private static StorageAddress address(String word) {

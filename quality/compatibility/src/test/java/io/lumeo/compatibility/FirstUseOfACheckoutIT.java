@@ -24,7 +24,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,7 +35,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 ///
 /// The checkout is a copy. In all tests but one, Maven is a stub that counts its calls and copies
 /// prebuilt artifacts. Tests that only count builds also stub Java.
-@Order(9)
 @Tag("bin")
 class FirstUseOfACheckoutIT {
   private static final Path ROOT = Path.of(System.getProperty("lumeo.root")).toAbsolutePath();
@@ -132,6 +130,20 @@ class FirstUseOfACheckoutIT {
             .expectSuccess();
 
     assertThat(said.stdout()).contains("Opened AOT cache %s/lumeo-".formatted(BUILT), "Usage:");
+  }
+
+  @Test
+  void aCommandLoadsNoClassesOfTheServers() {
+    var loaded =
+        ExternalTool.of(LumeoUpProcess.command())
+            .with(Launcher.OPTIONS_VARIABLE, "-XX:AOTMode=on -Xlog:class+load")
+            .run("--version")
+            .expectSuccess()
+            .stdout();
+
+    assertThat(loaded.lines())
+        .anyMatch(line -> line.contains("VolumeCommands source: shared objects file"))
+        .noneMatch(line -> line.contains("org.apache.ratis.") || line.contains("org.rocksdb."));
   }
 
   @Test
@@ -317,7 +329,7 @@ class FirstUseOfACheckoutIT {
   private static Map<String, Path> modules() throws IOException {
     var modules = new TreeMap<String, Path>();
     for (var directory : DIRECTORIES) {
-      try (Stream<Path> files = Files.walk(ROOT.resolve(directory))) {
+      try (Stream<Path> files = Files.walk(ROOT.resolve(directory), 2)) {
         for (var file : files.filter(file -> file.endsWith("pom.xml")).toList()) {
           var artifact = ARTIFACT.matcher(Files.readString(file));
           assertThat(artifact.find()).as("the name of " + file).isTrue();

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.rig.FetchedTools;
 import io.lumeo.testing.rig.Launcher;
 import io.lumeo.testing.rig.PrivateMountNamespace;
 import java.io.IOException;
@@ -20,14 +21,12 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.zip.ZipFile;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Runs the packages of `./dev dist` in bare environments: the tarball without variables, the
 /// Debian package in a new Debian, and the image alone. Needs root.
-@Order(9)
 @Tag("packaging")
 @Tag("bin")
 class PackagesIT {
@@ -80,6 +79,19 @@ class PackagesIT {
     return find(dist(Boolean.getBoolean("nightly")), glob);
   }
 
+  /// Returns the directory of the archive, which is unpacked once.
+  private static Path unpacked() throws IOException {
+    var place = scratch.resolve("a place");
+    if (Files.notExists(place)) {
+      var archive = made("lumeofs-linux-*.tar.gz");
+      assertThat(Files.isSameFile(archive, made("lumeo-*.tar.gz"))).isTrue();
+      ExternalTool.named("tar")
+          .run("-xf", archive, "-C", Files.createDirectory(place))
+          .expectSuccess();
+    }
+    return find(place, "*");
+  }
+
   private static Path find(Path dir, String glob) throws IOException {
     try (var files = Files.newDirectoryStream(dir, glob)) {
       return files.iterator().next();
@@ -88,14 +100,7 @@ class PackagesIT {
 
   @Test
   void theArchiveRunsWhereItIsUnpackedWithAJavaOfItsOwn() throws IOException {
-    var place = Files.createDirectory(scratch.resolve("a place"));
-    ExternalTool.named("tar")
-        .run("-xf", made("lumeofs-linux-*.tar.gz"), "-C", place)
-        .expectSuccess();
-    Path home;
-    try (var unpacked = Files.list(place)) {
-      home = unpacked.findFirst().orElseThrow();
-    }
+    var home = unpacked();
     var bare =
         ExternalTool.of(
             List.of("env", "-i", "PATH=/usr/bin:/bin", home.resolve("bin/lumeo").toString()));
@@ -108,10 +113,7 @@ class PackagesIT {
 
   @Test
   void theSbomAndTheNoticesCoverEveryLibrary() throws IOException {
-    var home = Files.createDirectory(scratch.resolve("licenses"));
-    ExternalTool.named("tar")
-        .run("-xf", made("lumeo-*.tar.gz"), "--strip-components=1", "-C", home)
-        .expectSuccess();
+    var home = unpacked();
     var query = ".metadata.component, .components[] | .name + \"-\" + .version";
     var components =
         ExternalTool.named("jq")
@@ -137,9 +139,7 @@ class PackagesIT {
   @Nightly
   @Test
   void theWorkflowsPassActionlint() {
-    var fetch = ExternalTool.of(List.of(ROOT.resolve("quality/rig/fetch-tools").toString()));
-    var actionlint =
-        ExternalTool.of(List.of(fetch.run("actionlint").expectSuccess().stdout().strip()));
+    var actionlint = ExternalTool.of(List.of(FetchedTools.path("actionlint").toString()));
     actionlint.run(ROOT.resolve(".github/workflows/ci.yaml")).expectSuccess();
     actionlint.run(ROOT.resolve(".github/workflows/nightly.yaml")).expectSuccess();
   }
@@ -156,7 +156,7 @@ class PackagesIT {
         ExternalTool.of(List.of(home.resolve("bin/lumeo").toString()))
             .with(Launcher.OPTIONS_VARIABLE, "-XX:AOTMode=on -Xlog:aot");
     assertThat(lumeo.run("volume", "list", "--help").expectSuccess().stdout())
-        .contains("Opened AOT cache " + home.resolve("lumeo-own.aot"));
+        .contains("Opened AOT cache " + home.resolve("lumeo-command-own.aot"));
   }
 
   private static List<Path> modularJars(Path home) throws IOException {
@@ -185,10 +185,7 @@ class PackagesIT {
   /// The runtime contains every Java module that a JAR requires.
   @Test
   void runtimeHasJavaModulesRequiredByJars() throws IOException {
-    var home = Files.createDirectory(scratch.resolve("modules"));
-    ExternalTool.named("tar")
-        .run("-xf", made("lumeo-*.tar.gz"), "--strip-components=1", "-C", home)
-        .expectSuccess();
+    var home = unpacked();
     var has =
         modulesIn(
             ExternalTool.of(List.of(home.resolve("runtime/bin/java").toString()))

@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
 
 /// `lumeo cluster`: the commands that only a cluster has. Those that run its processes are added by
 /// the server.
-@Command(name = "cluster", synopsisSubcommandLabel = "COMMAND")
+@Command(name = "cluster", synopsisSubcommandLabel = "COMMAND", addMethodSubcommands = false)
 public final class ClusterCommands {
   private static final String DATANODE = "Datanode name.";
 

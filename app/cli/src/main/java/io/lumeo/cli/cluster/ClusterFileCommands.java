@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.TypeConversionException;
 
 /// `lumeo client`: the files of a cluster.
-@Command(name = "client", synopsisSubcommandLabel = "COMMAND")
+@Command(name = "client", synopsisSubcommandLabel = "COMMAND", addMethodSubcommands = false)
 public final class ClusterFileCommands {
   private static final String FILE = "File ID or path. Start a numeric path with a slash: /2024.";
   private static final String YES = "Do not ask for confirmation.";

@@ -35,6 +35,7 @@ import picocli.CommandLine.TypeConversionException;
 @Command(
     name = "backup",
     synopsisSubcommandLabel = "COMMAND",
+    addMethodSubcommands = false,
     footer = {
       "",
       "A named repository has its password and credentials stored. Otherwise the password comes from --password-file, --password-command, or restic's variables RESTIC_PASSWORD_FILE, RESTIC_PASSWORD_COMMAND and RESTIC_PASSWORD. If you lose it, the backups are lost. S3 credentials come from the standard AWS settings, such as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."

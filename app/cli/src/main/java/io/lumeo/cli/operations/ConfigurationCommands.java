@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /// `lumeo config`: validates, applies and rolls back the configuration.
-@Command(name = "config", synopsisSubcommandLabel = "COMMAND")
+@Command(name = "config", synopsisSubcommandLabel = "COMMAND", addMethodSubcommands = false)
 record ConfigurationCommands(CliSession session) {
   private static final List<Column<Version>> VERSIONS =
       List.of(

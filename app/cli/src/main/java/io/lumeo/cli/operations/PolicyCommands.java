@@ -22,7 +22,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /// `lumeo policy`: manages snapshot policies.
-@Command(name = "policy", synopsisSubcommandLabel = "COMMAND")
+@Command(name = "policy", synopsisSubcommandLabel = "COMMAND", addMethodSubcommands = false)
 record PolicyCommands(CliSession session) {
   private static final String VOLUMES = "[SYSTEM:][POOL/]VOLUME, or a pattern such as 'db-*'.";
 

@@ -30,7 +30,7 @@ import picocli.CommandLine.Parameters;
 
 /// `lumeo pool`: lists, extends and configures pools.
 
-@Command(name = "pool", synopsisSubcommandLabel = "COMMAND")
+@Command(name = "pool", synopsisSubcommandLabel = "COMMAND", addMethodSubcommands = false)
 final class PoolCommands {
   private static final String POOL = "[SYSTEM:]POOL; optional if there is only one pool.";
 

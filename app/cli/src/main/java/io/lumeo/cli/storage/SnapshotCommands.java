@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
 
 /// `lumeo snapshot`: creates, lists, rolls back and deletes snapshots.
 
-@Command(name = "snapshot", synopsisSubcommandLabel = "COMMAND")
+@Command(name = "snapshot", synopsisSubcommandLabel = "COMMAND", addMethodSubcommands = false)
 final class SnapshotCommands {
   private static final List<Column<ChangedExtent>> CHANGES =
       List.of(

@@ -44,7 +44,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /// `lumeo volume`: creates, lists, changes and deletes volumes.
-@Command(name = "volume", synopsisSubcommandLabel = "COMMAND")
+@Command(name = "volume", synopsisSubcommandLabel = "COMMAND", addMethodSubcommands = false)
 final class VolumeCommands {
   private static final String FORMAT = "Image format: raw or qcow2. Default: the file's extension.";
 

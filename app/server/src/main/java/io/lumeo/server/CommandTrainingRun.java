@@ -1,0 +1,55 @@
+package io.lumeo.server;
+
+import io.lumeo.cli.CliConsole;
+import io.lumeo.cli.LumeoCommand;
+import io.lumeo.service.StopSignal;
+import io.lumeo.service.local.ProcessEnvironment;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// The training run for the AOT cache of commands. It is a client of the servers in
+/// [AotTrainingRun], so the cache has none of their classes.
+final class CommandTrainingRun {
+  private static final List<String> COMMANDS =
+      List.of(
+          "volume create %s 1G",
+          "snapshot create %s first",
+          "volume list",
+          "snapshot list --output json",
+          "pool list",
+          "policy list",
+          "forecast");
+
+  private CommandTrainingRun() {}
+
+  /// Runs the training. The arguments are the directories of running pools and clusters.
+  public static void main(String[] directories) {
+    for (var directory : directories) {
+      runCommands(Path.of(directory), "client");
+    }
+    System.exit(0);
+  }
+
+  /// Runs common commands, which create a volume of the given name.
+  static void runCommands(Path directory, String volume) {
+    for (var command : COMMANDS) {
+      var arguments =
+          Stream.concat(
+              Stream.of(command.formatted(volume).split(" ")), Stream.of("--dir=" + directory));
+      run(StopSignal.NEVER, arguments.toArray(String[]::new));
+    }
+  }
+
+  static void run(StopSignal stop, String... arguments) {
+    var console = CliConsole.system();
+    int exitCode =
+        LumeoCommand.run(
+            console,
+            Main.entries(ProcessEnvironment.real(), console, stop),
+            LumeoCommand.expandArguments(arguments));
+    if (exitCode != 0) {
+      throw new IllegalStateException(String.join(" ", arguments) + " exited with " + exitCode);
+    }
+  }
+}
