@@ -89,7 +89,7 @@ public final class ResticRepository {
   /// @throws StorageSystemException if it already has a repository, or is inaccessible
   public static ResticRepository create(ObjectStore store, String password, InstantSource clock)
       throws StorageSystemException {
-    return create(store, password, clock, ScryptCost.DEFAULT);
+    return create(store, password, clock, ScryptCost.of(System.getProperty("lumeo.scryptCost")));
   }
 
   /// Creates a repository with another cost of guessing its password. Of two concurrent calls, at

@@ -30,6 +30,15 @@ class ResticRepositoryTest {
   private final InMemoryObjectStore store = new InMemoryObjectStore();
 
   @Test
+  void newKeysAreExpensiveUnlessAValidCostIsSet() throws Exception {
+    assertThat(ScryptCost.of(null)).isEqualTo(new ScryptCost(32_768, 8, 3));
+    assertThat(ScryptCost.of("18").n()).isEqualTo(262_144);
+    for (var invalid : new String[] {"", "3", "19", "high"}) {
+      assertThatThrownBy(() -> ScryptCost.of(invalid)).hasMessageContaining("from 4 to 18");
+    }
+  }
+
+  @Test
   void onlyItsPasswordOpensARepository() throws Exception {
     assertThatThrownBy(() -> ResticRepository.open(store, "secret", store))
         .isInstanceOf(NotFound.class);
