@@ -5,6 +5,8 @@ import io.lumeo.common.RetryWindow;
 import io.lumeo.common.json.Json;
 import io.lumeo.filesystem.ExternalToolRunner;
 import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -25,6 +27,7 @@ record VolumeProxy(Path directory, ExternalToolRunner tools) {
   /// How long requests wait for a server before they fail.
   static final int RECONNECT_SECONDS = 600;
 
+  private static final Logger LOG = System.getLogger(VolumeProxy.class.getName());
   private static final String PACKAGE = "qemu-system-common";
   private static final String PROGRAM = "qemu-storage-daemon";
   private static final String VOLUME_NODE = "volume";
@@ -176,7 +179,8 @@ record VolumeProxy(Path directory, ExternalToolRunner tools) {
   }
 
   /// QEMU 7.2 moves its monitor to another thread just after it has started. If a client connects
-  /// meanwhile, both threads can call `accept`, and the main thread then blocks forever.
+  /// meanwhile, both threads can call `accept`, and the main thread then blocks forever. QEMU's fix
+  /// is "monitor/qmp: cleanup SocketChardev listener sources early to avoid fd handling race".
   private void launch(VolumeSource source, List<String> server) throws IOException {
     for (int attempt = 1; ; attempt++) {
       launchOnce(source, server);
@@ -188,6 +192,12 @@ record VolumeProxy(Path directory, ExternalToolRunner tools) {
         if (attempt == MAX_LAUNCHES) {
           throw e;
         }
+        LOG.log(
+            Level.WARNING,
+            "restarting the {0} of {1}: {2}",
+            PROGRAM,
+            source.address(),
+            e.getMessage());
       }
     }
   }

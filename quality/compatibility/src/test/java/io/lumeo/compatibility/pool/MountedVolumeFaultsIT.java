@@ -8,7 +8,6 @@ import io.lumeo.compatibility.LumeoUpProcess;
 import io.lumeo.compatibility.containers.PluginProcess;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.testing.ExternalTool;
-import io.lumeo.testing.Nightly;
 import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.rig.Launcher;
 import io.lumeo.testing.rig.PrivateMountNamespace;
@@ -17,6 +16,7 @@ import java.lang.foreign.MemorySegment;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -37,19 +37,36 @@ class MountedVolumeFaultsIT {
   @BeforeEach
   void mount() {
     server = LumeoUpProcess.in(scratch.resolve("pool"));
-    sh("lumeo volume create v 400M; lumeo volume mount v mnt --fs ext4");
+    lumeo("volume create v 400M");
+    lumeo("volume mount v ./mnt --fs ext4");
   }
 
   @AfterEach
   void unmount() {
-    sh("for it in mnt old; do ! findmnt $it || lumeo volume umount ./$it --force; done");
+    for (var directory : List.of("./mnt", "./old")) {
+      if (!sh("findmnt %s || true".formatted(directory)).isEmpty()) {
+        lumeo("volume umount %s --force".formatted(directory));
+      }
+    }
     server.close();
     Awaitility.await()
         .atMost(TestTimeouts.HANG)
         .until(() -> PluginProcess.proxies(scratch).isEmpty());
   }
 
-  /// `refused CODE COMMAND…` expects that exit code, and prints the error.
+  private String lumeo(String line) {
+    return expectExit(0, line);
+  }
+
+  /// Runs a command in this process, and returns all its output. `./` is the scratch directory.
+  private String expectExit(int code, String line) {
+    var result =
+        server.run((Object[]) line.replace("./", scratch + "/").split(" ", -1)).expectExit(code);
+    return result.stdout() + result.stderr();
+  }
+
+  /// Runs a script, in which `lumeo` starts a JVM. `refused CODE COMMAND…` expects that exit code,
+  /// and prints the error.
   private String sh(String script) {
     var prologue =
         """
@@ -70,33 +87,37 @@ class MountedVolumeFaultsIT {
 
   @Test
   void everyFrontEndCapturesUnsyncedFiles() {
-    var output =
-        sh(
-            """
-            captured() { lumeo volume mount "$1" old; grep -x "$2" old/f; umount old; }
-            echo policy >mnt/f
-            lumeo policy add v --daily --name p
-            lumeo policy run p
-            captured v@latest policy
-            rest() {
-              curl -s -H "Authorization: Bearer $(cat pool/token)" -X "$1" --json "$3" \
-                "http://127.0.0.1:$(jq .restPort pool/server.json)/api/v1/systems/local/$2"
-            }
-            echo rest >mnt/f
-            rest POST snapshots '{"name": "r", "origin": "v"}'
-            captured v@r rest
-            rest PATCH volumes/v '{"name": "w"}' | grep 'is mounted at'
-            echo clone >mnt/f
-            lumeo volume clone v c
-            captured c clone
-            echo backup >mnt/f
-            echo password >secret
-            lumeo backup create v ./repository --password-file secret 2>&1
-            lumeo backup restore ./repository v@latest ./pool --to restored --password-file secret
-            captured restored backup
-            """);
+    sh("echo policy >mnt/f");
+    lumeo("policy add v --daily --name p");
+    expectCaptured(lumeo("policy run p"), "v@latest", "policy");
 
-    assertThat(output).doesNotContain("crash-consistent");
+    sh("echo rest >mnt/f");
+    expectCaptured(
+        rest("POST", "snapshots", "{\"name\": \"r\", \"origin\": \"v\"}"), "v@r", "rest");
+    assertThat(rest("PATCH", "volumes/v", "{\"name\": \"w\"}")).contains("is mounted at");
+
+    sh("echo clone >mnt/f");
+    expectCaptured(lumeo("volume clone v c"), "c", "clone");
+
+    sh("echo backup >mnt/f; echo password >secret");
+    var output = lumeo("backup create v ./repository --password-file ./secret");
+    lumeo("backup restore ./repository v@latest ./pool --to restored --password-file ./secret");
+    expectCaptured(output, "restored", "backup");
+  }
+
+  private void expectCaptured(String output, String volume, String content) {
+    assertThat(output + lumeo("volume mount %s ./old".formatted(volume)))
+        .doesNotContain("crash-consistent");
+    assertThat(sh("cat old/f; umount old")).isEqualTo(content + "\n");
+  }
+
+  private String rest(String method, String path, String body) {
+    return sh(
+        """
+        curl -s -H "Authorization: Bearer $(cat pool/token)" -X %s --json '%s' \
+          "http://127.0.0.1:$(jq .restPort pool/server.json)/api/v1/systems/local/%s"
+        """
+            .formatted(method, body, path));
   }
 
   @ParameterizedTest
@@ -118,32 +139,32 @@ class MountedVolumeFaultsIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"ext4", "xfs"})
-  @Nightly
   void snapshotWithoutAFreezeSaysSoAndShowsAllSyncedFiles(String type) throws IOException {
-    sh("umount mnt; lumeo volume create w 400M; lumeo volume mount w mnt --fs " + type);
+    sh("umount mnt");
+    lumeo("volume create w 400M");
+    lumeo("volume mount w ./mnt --fs " + type);
     sh("for i in $(seq 20); do echo $i >mnt/file$i; sync mnt/file$i mnt; done");
     server.stop();
 
-    assertThat(sh("lumeo snapshot create w s")).contains("only crash-consistent: no server");
+    assertThat(lumeo("snapshot create w s")).contains("only crash-consistent: no server");
 
     server = server.restart();
-    assertThat(sh("lumeo snapshot list")).contains("crash-consistent");
-    assertThat(sh("lumeo snapshot mount w@s old >&2; cat old/file*")).hasLineCount(20);
+    assertThat(lumeo("snapshot list")).contains("crash-consistent");
+    lumeo("snapshot mount w@s ./old");
+    assertThat(sh("cat old/file*")).hasLineCount(20);
   }
 
   @Test
-  @Nightly
   void volumeIsProtectedWithoutAConnectionButItsCopyIsNot() throws IOException {
-    sh("lumeo snapshot create v s");
+    lumeo("snapshot create v s");
     server.stop();
-    var changes =
-        "refused 7 lumeo snapshot rollback v@s -y; refused 7 lumeo volume delete v --now -y";
+    var changes = List.of("snapshot rollback v@s -y", "volume delete v --now -y");
 
-    assertThat(sh(changes)).contains("'v' is mounted at");
-    sh("lumeo pool dump >dump; refused 7 lumeo pool restore dump -y");
-    sh("cp -a pool copy; lumeo snapshot rollback ./copy:v@s -y");
+    changes.forEach(change -> assertThat(expectExit(7, change)).contains("'v' is mounted at"));
+    sh("lumeo pool dump >dump; cp -a pool copy; lumeo snapshot rollback ./copy:v@s -y");
+    expectExit(7, "pool restore ./dump -y");
     server = server.restart();
-    sh(changes);
+    changes.forEach(change -> expectExit(7, change));
   }
 
   /// The rollback cannot see the attachment, as on another host.
@@ -189,55 +210,53 @@ class MountedVolumeFaultsIT {
   }
 
   @Test
-  @Nightly
   void idleGuestIsProtectedUntilItLeavesOrIsForgotten() throws IOException {
     var socket = UnixDomainSocketAddress.of(scratch.resolve("pool/nbd.sock"));
     try (var _ = NbdClient.connect(socket, "reconnect/vol0")) {
-      assertThat(sh("lumeo snapshot create vol0 s")).contains("only crash-consistent");
+      assertThat(lumeo("snapshot create vol0 s")).contains("only crash-consistent");
     }
-    sh("lumeo snapshot rollback vol0@s -y --no-safety");
+    lumeo("snapshot rollback vol0@s -y --no-safety");
     try (var _ = NbdClient.connect(socket, "reconnect/vol0")) {
       server.stop();
     }
     server = server.restart();
 
-    assertThat(sh("refused 7 lumeo snapshot rollback vol0@s -y")).contains("has not reconnected");
-    sh("lumeo volume detach vol0 --force; lumeo snapshot rollback vol0@s -y");
+    assertThat(expectExit(7, "snapshot rollback vol0@s -y")).contains("has not reconnected");
+    lumeo("volume detach vol0 --force");
+    lumeo("snapshot rollback vol0@s -y");
   }
 
   @Test
-  @Nightly
   void ext4WithErrorsIsRepairedOrRefused() {
-    var output =
-        sh(
-            """
-            damage() { debugfs -w -f - "$(lumeo volume attach v)"; lumeo volume detach v; }
-            mkdir mnt/d; echo kept >mnt/d/f; umount mnt
-            echo 'ssv state 2' | damage
-            lumeo volume mount v mnt
-            dumpe2fs -h "$(findmnt -no SOURCE mnt)" | grep 'state: *clean$'
-            umount mnt
-            printf 'unlink d\\nssv state 2\\n' | damage
-            refused %d lumeo volume mount v mnt
-            """
-                .formatted(ExitCode.DAMAGED.code()));
+    sh("mkdir mnt/d; echo kept >mnt/d/f; umount mnt");
+    damage("ssv state 2");
+    lumeo("volume mount v ./mnt");
+    sh("dumpe2fs -h $(findmnt -no SOURCE mnt) | grep 'state: *clean$'; umount mnt");
+    damage("unlink d\nssv state 2");
 
-    assertThat(output).contains("manual repair", "Unconnected directory", "lumeo volume attach v");
+    assertThat(expectExit(ExitCode.DAMAGED.code(), "volume mount v ./mnt"))
+        .contains("manual repair", "Unconnected directory", "lumeo volume attach v");
+  }
+
+  private void damage(String debugfsCommands) {
+    var device = server.run("volume", "attach", "v").expectSuccess().stdout().strip();
+    sh("echo '%s' | debugfs -w -f - %s".formatted(debugfsCommands, device));
+    lumeo("volume detach v");
   }
 
   @Test
-  @Nightly
   void fileSystemGrowsAtItsNextMountAndIsNeverCutOff() throws IOException {
-    sh("umount mnt; lumeo volume resize v 800M; lumeo volume mount v mnt");
+    sh("umount mnt");
+    lumeo("volume resize v 800M");
+    lumeo("volume mount v ./mnt");
 
     assertThat(Files.getFileStore(scratch.resolve("mnt")).getTotalSpace())
         .isGreaterThan(700L << 20);
-    assertThat(sh("umount mnt; refused 4 lumeo volume resize v 400M -y"))
-        .contains("its file system has 800 MiB");
+    sh("umount mnt");
+    assertThat(expectExit(4, "volume resize v 400M -y")).contains("its file system has 800 MiB");
   }
 
   @Test
-  @Nightly
   void proxyThatHangsAtItsStartIsReplaced() {
     sh(
         """
@@ -248,14 +267,14 @@ class MountedVolumeFaultsIT {
         if mkdir $PWD/hung; then pkill -STOP --pidfile "\\$3"; fi
         END
         chmod +x bin/*
-        PATH=$PWD/bin:$PATH lumeo volume mount v mnt
+        PATH=$PWD/bin:$PATH lumeo volume mount v mnt 2>log
+        cat log >&2; grep 'restarting the qemu-storage-daemon' log
         test -d hung; grep -x kept mnt/f
         """);
   }
 
   /// As in Longhorn's issue 2434.
   @Test
-  @Nightly
   void mountThatOnlyAContainerHasIsFrozenAndProtected() {
     var script =
         "mkdir data; mount --move mnt data; echo inside >data/f; echo ready; exec sleep infinity";
@@ -264,14 +283,15 @@ class MountedVolumeFaultsIT {
             .start("env", "-C", scratch, "sh", "-ec", script)) {
       container.await(() -> container.output().contains("ready"));
 
-      assertThat(sh("refused 7 lumeo volume umount v")).contains("in the container of process");
-      assertThat(sh("umount mnt; lumeo snapshot create v s")).doesNotContain("crash-consistent");
-      sh("lumeo snapshot mount v@s old; grep -x inside old/f");
+      assertThat(expectExit(7, "volume umount v")).contains("in the container of process");
+      sh("umount mnt");
+      assertThat(lumeo("snapshot create v s")).doesNotContain("crash-consistent");
+      lumeo("snapshot mount v@s ./old");
+      sh("grep -x inside old/f");
     }
   }
 
   @Test
-  @Nightly
   void mountHelperWaitsForItsServer() throws IOException {
     sh("echo kept >mnt/f; umount mnt");
     server.stop();
@@ -289,26 +309,19 @@ class MountedVolumeFaultsIT {
   }
 
   @Test
-  @Nightly
   void failedWritesLeaveNothingFrozenAndADeadMountIsReplaced() {
-    var output =
-        sh(
-            """
-            umount mnt
-            lumeo volume create x 400M
-            lumeo volume mount x mnt --fs xfs
-            echo kept >mnt/f
-            lumeo snapshot create x first
-            lumeo volume set x --quota 1M
-            head -c 20M /dev/urandom >mnt/large
-            lumeo snapshot create x second
-            refused 1 fsfreeze -u mnt
-            xfs_io -x -c shutdown mnt || refused 1 stat mnt
-            lumeo volume set x --quota 0
-            lumeo volume mount x mnt 2>&1
-            grep -x kept mnt/f
-            """);
+    sh("umount mnt");
+    lumeo("volume create x 400M");
+    lumeo("volume mount x ./mnt --fs xfs");
+    sh("echo kept >mnt/f");
+    lumeo("snapshot create x first");
+    lumeo("volume set x --quota 1M");
+    sh("head -c 20M /dev/urandom >mnt/large");
 
-    assertThat(output).contains("only crash-consistent", "mounting it again");
+    assertThat(lumeo("snapshot create x second")).contains("only crash-consistent");
+    sh("refused 1 fsfreeze -u mnt; xfs_io -x -c shutdown mnt || refused 1 stat mnt");
+    lumeo("volume set x --quota 0");
+    assertThat(lumeo("volume mount x ./mnt")).contains("mounting it again");
+    sh("grep -x kept mnt/f");
   }
 }
