@@ -2,14 +2,18 @@ package io.lumeo.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.common.RetryWindow;
 import io.lumeo.common.json.Json;
 import io.lumeo.server.ApiDocument.Operation;
 import io.lumeo.server.ServerFixture.Reply;
 import io.lumeo.testing.FakeDriver;
 import io.lumeo.testing.RepositoryPaths;
+import io.lumeo.testing.Slow;
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -121,6 +125,7 @@ class OpenApiConformanceTest {
   }
 
   @Test
+  @Slow
   void everyOperationAnswersAsItIsDescribed() throws Exception {
     var migration = server.beginMigration();
     var names = server.populate();
@@ -202,8 +207,10 @@ class OpenApiConformanceTest {
       }
       case "DELETE /api/v1/tasks/{task}" ->
           askAboutNew("task", server::beginTask, operation, valid, names);
-      case "DELETE /api/v1/systems/{system}/trash/{volume}" ->
-          askAboutNew("removed", server::discard, operation, valid, names);
+      case "DELETE /api/v1/systems/{system}/trash/{volume}" -> {
+        names.put("removed", server.discard());
+        yield server.own("DELETE", valid.path(operation) + valid.query(operation), "");
+      }
       case "POST /api/v1/alerts/{alert}/remedies/{remedy}" ->
           askAboutNew(
               "remedy", () -> ServerFixture.remedyOf(server.awaitAlert()), operation, valid, names);
@@ -217,18 +224,19 @@ class OpenApiConformanceTest {
     String make() throws IOException, InterruptedException;
   }
 
-  /// Retries with a new resource, because a task may end, a remedy may change and the agent may
-  /// purge the trash.
+  /// Retries with a new resource, because a task may end and a remedy may change.
   private Reply askAboutNew(
       String name, Maker maker, Operation operation, ValidRequests valid, Map<String, String> names)
       throws IOException, InterruptedException {
+    var retries = new RetryWindow(TestTimeouts.HANG, Duration.ofMillis(50));
     while (true) {
       names.put(name, maker.make());
       var path = valid.path(operation) + valid.query(operation);
       var reply = server.own(operation.method(), path, "");
-      if (!Set.of(404, 409, 422).contains(reply.status())) {
+      if (!Set.of(404, 409, 422).contains(reply.status()) || !retries.awaitNextAttempt()) {
         return reply;
       }
+      System.err.printf("retrying %s after: %s%n", operation, reply.body());
     }
   }
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.common.RetryWindow;
 import io.lumeo.common.json.Json;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.nbd.client.NbdClient;
@@ -23,6 +24,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -164,7 +166,9 @@ final class ServerFixture implements AutoCloseable {
   Reply create(String method, String path, String body, String... more)
       throws IOException, InterruptedException {
     var reply = own(method, path, body, more);
-    while (reply.status() == 409) {
+    var retries = new RetryWindow(TestTimeouts.HANG, Duration.ofMillis(50));
+    while (reply.status() == 409 && retries.awaitNextAttempt()) {
+      System.err.printf("retrying %s %s after: %s%n", method, path, reply.body());
       reply = own(method, path, body, more);
     }
     assertThat(reply.status()).as("%s %s: %s", method, path, reply.body()).isBetween(200, 299);
@@ -401,13 +405,13 @@ final class ServerFixture implements AutoCloseable {
     return String.valueOf(((List<?>) object(made.body()).get("created")).getFirst());
   }
 
-  /// Creates an expired trash entry.
+  /// Creates a trash entry. It has not expired, or the agent would purge it at once.
   ///
   /// @return its original name
   String discard() throws IOException, InterruptedException {
     var name = "discarded-" + System.nanoTime();
     makeVolume(name);
-    create("DELETE", "/api/v1/systems/local/volumes/%s?keepHours=0".formatted(name), "");
+    create("DELETE", "/api/v1/systems/local/volumes/%s".formatted(name), "");
     return name;
   }
 

@@ -102,6 +102,7 @@ public final class HostShell {
         output.append(said);
         return exitCode;
       }
+      System.err.printf("retrying 'lumeo %s' after: %s", line, said);
     }
   }
 
