@@ -19,14 +19,14 @@ import org.junit.jupiter.api.Test;
 /// Tests readers concurrent with the single writer. In any interleaving, a read returns bytes that
 /// were current at some point during the read, whether dirty, sealed, cached or on the device.
 @Param(name = "block", gen = IntGen.class, conf = "1:3")
-public final class BlockCacheLincheckTest {
+public final class BlockCacheLincheckIT {
   private static final int VALUE = MetadataBlockHeader.BYTES;
 
   private final Map<Long, Integer> device = new ConcurrentHashMap<>();
   private final MetadataBlockCache cache = new MetadataBlockCache(this::readDevice, 0);
 
   /// Fills the cache's only set with other blocks, so that every block evicts another.
-  public BlockCacheLincheckTest() throws IOException {
+  public BlockCacheLincheckIT() throws IOException {
     for (int block = 10; block < 10 + MetadataBlockCache.WAYS; block++) {
       read(block);
     }
@@ -114,7 +114,7 @@ public final class BlockCacheLincheckTest {
         .actorsAfter(2)
         .addGuarantee(forClasses(LittleEndian.class.getName()).allMethods().ignore())
         .sequentialSpecification(Sequential.class)
-        .check(BlockCacheLincheckTest.class);
+        .check(BlockCacheLincheckIT.class);
   }
 
   @Test
@@ -126,6 +126,6 @@ public final class BlockCacheLincheckTest {
         .threads(3)
         .actorsPerThread(4)
         .sequentialSpecification(Sequential.class)
-        .check(BlockCacheLincheckTest.class);
+        .check(BlockCacheLincheckIT.class);
   }
 }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 /// snapshot that shares every node.
 @Param(name = "block", gen = IntGen.class, conf = "1:4")
 @Isolated
-public final class MappingLincheckTest {
+public final class MappingLincheckIT {
   private static final int SPREAD = 100;
 
   private final PoolMetadata metadata;
@@ -27,7 +27,7 @@ public final class MappingLincheckTest {
   private int nextSnapshot = 1;
 
   /// A device whose tree has two levels, so that nodes come and go.
-  public MappingLincheckTest() throws IOException {
+  public MappingLincheckIT() throws IOException {
     var disk = new MemoryDevice(1 << 20);
     PoolMetadata.format(disk, 128, 1000);
     metadata = PoolMetadata.open(disk, 0, true);
@@ -113,6 +113,6 @@ public final class MappingLincheckTest {
         .actorsPerThread(4)
         .actorsAfter(2)
         .sequentialSpecification(Sequential.class)
-        .check(MappingLincheckTest.class);
+        .check(MappingLincheckIT.class);
   }
 }

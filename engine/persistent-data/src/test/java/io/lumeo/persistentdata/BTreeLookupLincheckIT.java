@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 /// needs no validation. The keys are at the end of the first leaf, so leaves split, rebalance and
 /// merge; the tiny cache forces evictions.
 @Param(name = "key", gen = IntGen.class, conf = "250:256")
-public final class BTreeLookupLincheckTest {
+public final class BTreeLookupLincheckIT {
   private static final int FILLED = 253;
   private static final int BLOCKS = 256;
 
@@ -32,7 +32,7 @@ public final class BTreeLookupLincheckTest {
   private final long snapshot;
   private volatile long root;
 
-  public BTreeLookupLincheckTest() throws IOException {
+  public BTreeLookupLincheckIT() throws IOException {
     var device = new MemoryDevice((long) BLOCKS * TransactionManager.BLOCK_BYTES);
     transaction = TransactionManager.create(device, BLOCKS, 0);
     tree = new BTree(transaction, BTreeValueType.plain(Long.BYTES));
@@ -154,7 +154,7 @@ public final class BTreeLookupLincheckTest {
                 .allMethods()
                 .ignore())
         .sequentialSpecification(Sequential.class)
-        .check(BTreeLookupLincheckTest.class);
+        .check(BTreeLookupLincheckIT.class);
   }
 
   @Test
@@ -166,6 +166,6 @@ public final class BTreeLookupLincheckTest {
         .threads(3)
         .actorsPerThread(4)
         .sequentialSpecification(Sequential.class)
-        .check(BTreeLookupLincheckTest.class);
+        .check(BTreeLookupLincheckIT.class);
   }
 }
