@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.lumeo.common.json.Json;
 import io.lumeo.http.UserRole;
 import io.lumeo.server.ApiDocument.Operation;
+import io.lumeo.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -154,6 +155,7 @@ class AuthorizationMatrixTest {
 
   /// Checks the whole table and lists all mismatches.
   @Test
+  @Slow
   void responsesMatchAuthorizationMatrix() throws Exception {
     var visitors = visitors();
     var wrong = new ArrayList<String>();

@@ -10,6 +10,7 @@ import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.local.ProcessEnvironment;
+import io.lumeo.testing.Slow;
 import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// alert.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Slow
 class ClusterApiTest {
   private static final String SYSTEM = "/systems/cluster";
 

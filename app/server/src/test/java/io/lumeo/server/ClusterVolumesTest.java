@@ -20,6 +20,7 @@ import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
+import io.lumeo.testing.Slow;
 import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -324,6 +325,7 @@ class ClusterVolumesTest {
   }
 
   @Test
+  @Slow
   void snapshotsAreCopiedIncrementallyToPoolAndBack() throws Exception {
     cluster.lumeo("volume create db 1G");
     cluster.write("db", 0, 1);
@@ -384,6 +386,7 @@ class ClusterVolumesTest {
   }
 
   @Test
+  @Slow
   void tenThousandVolumesAreOneInventory() throws Exception {
     var options = ClusterVolumeChange.Options.thin(3);
     cluster.submit(

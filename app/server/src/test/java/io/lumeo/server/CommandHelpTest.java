@@ -9,9 +9,11 @@ import io.lumeo.cli.LumeoCommand;
 import io.lumeo.service.local.ProcessEnvironment;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import picocli.CommandLine;
 
 /// Checks the `--help` output of every command.
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class CommandHelpTest {
   /// Completion instantiates all commands.
   private final CommandLine root = commandLine("completion");

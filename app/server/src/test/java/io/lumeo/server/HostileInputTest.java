@@ -92,6 +92,9 @@ class HostileInputTest {
   void serve() throws Exception {
     server = new ServerFixture(directory);
     document = server.document();
+  }
+
+  private void populate() throws Exception {
     var migration = server.beginMigration();
     var names = server.populate();
     names.put("migration", migration);
@@ -105,6 +108,7 @@ class HostileInputTest {
 
   @Test
   void noFieldOfABodyBreaksAnything() throws Exception {
+    populate();
     for (var operation : document.operations()) {
       for (var field : document.fields(operation)) {
         for (var value : some(VALUES)) {
@@ -141,6 +145,7 @@ class HostileInputTest {
 
   @Test
   void noQueryBreaksAnything() throws Exception {
+    populate();
     for (var operation : document.operations()) {
       for (var name : operation.queries()) {
         for (var word : some(WORDS)) {
@@ -155,6 +160,7 @@ class HostileInputTest {
 
   @Test
   void noNameInAPathBreaksAnything() throws Exception {
+    populate();
     for (var operation : document.operations()) {
       for (var place : operation.path().split("(?=\\{)|(?<=})", -1)) {
         for (var word : place.startsWith("{") ? some(WORDS) : List.<String>of()) {

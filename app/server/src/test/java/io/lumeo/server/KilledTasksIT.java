@@ -24,7 +24,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -33,7 +32,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 /// Kills a server during tasks of every kind. The next server must complete each task, roll it back
 /// or report why it failed, leaving nothing behind.
 @Nightly
-@Order(1)
 @Execution(ExecutionMode.CONCURRENT)
 class KilledTasksIT {
   private static final String BEGIN = "begin.";

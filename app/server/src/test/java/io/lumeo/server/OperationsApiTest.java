@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.common.json.Json;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.testing.TestTimeouts;
 import java.io.BufferedReader;
@@ -74,7 +75,8 @@ class OperationsApiTest {
             """);
     var server =
         LumeoServer.start(
-            ServerOptions.onFreePorts(dir),
+            // Verifying a snapshot reads all of it.
+            JsonRecordMapper.with(ServerOptions.onFreePorts(dir), "firstVolumeBytes", 64L << 20),
             pool ->
                 Optional.of(
                     ServerAgentRuntime.open(

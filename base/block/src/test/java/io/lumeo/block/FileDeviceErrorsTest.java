@@ -21,12 +21,15 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.io.TempDirFactory;
 
 /// Tests how a file device handles kernel errors.
 class FileDeviceErrorsTest {
   private static final int SIZE = 1 << 20;
 
-  @TempDir Path directory;
+  @TempDir(factory = TempDirFactory.Standard.class)
+  Path directory;
+
   private final Arena arena = Arena.ofAuto();
   private Path path = Path.of("");
   private FaultyFileHandle kernel;

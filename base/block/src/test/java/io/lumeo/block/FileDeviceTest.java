@@ -20,9 +20,11 @@ import java.util.UUID;
 import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.io.TempDirFactory;
 
 class FileDeviceTest extends BlockDeviceContract {
-  @TempDir Path directory;
+  @TempDir(factory = TempDirFactory.Standard.class)
+  Path directory;
 
   @Override
   BlockDevice device() throws IOException {
@@ -250,7 +252,8 @@ class FileDeviceTest extends BlockDeviceContract {
   }
 
   @Test
-  void uncachedReadSeesUnflushedWritesAtAnyAlignment(@TempDir Path scratch) throws IOException {
+  void uncachedReadSeesUnflushedWritesAtAnyAlignment(
+      @TempDir(factory = TempDirFactory.Standard.class) Path scratch) throws IOException {
     try (var file = FileDevice.create(scratch.resolve("uncached"), 4098)) {
       file.write(4095, MemorySegment.ofArray(new byte[] {1, 2, 3}));
       var bytes = new byte[3];

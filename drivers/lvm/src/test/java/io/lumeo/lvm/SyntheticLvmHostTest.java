@@ -7,11 +7,13 @@ import io.lumeo.lvm.inventory.LvmStateReader;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
+import io.lumeo.testing.Slow;
 import io.lumeo.testing.SyntheticLvmHost;
 import java.time.InstantSource;
 import java.util.HashSet;
 import org.junit.jupiter.api.Test;
 
+@Slow
 class SyntheticLvmHostTest {
   private static final int COUNT = 10_000;
 

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.testing.CrashingDisk;
 import io.lumeo.testing.DiskFault;
 import io.lumeo.testing.DiskFault.Operation;
+import io.lumeo.testing.Slow;
 import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -85,6 +86,7 @@ class ManyDevicesTest {
   }
 
   @Test
+  @Slow
   void devicesThatWereInUseCostNoMemoryAfterwards() throws IOException {
     try (var pool = open()) {
       long before = heapBytes();

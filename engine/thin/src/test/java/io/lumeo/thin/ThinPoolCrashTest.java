@@ -6,13 +6,13 @@ import io.lumeo.testing.CrashingDisk;
 import io.lumeo.testing.DiskFault;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.testing.SimulatedPowerSupply;
+import io.lumeo.testing.Slow;
 import io.lumeo.thin.repair.ThinPoolFixture;
 import io.lumeo.thin.repair.ThinPoolModelTest;
 import java.io.IOException;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
@@ -20,7 +20,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 /// writes, discards, snapshots, deletions, rollbacks, messages, metadata snapshots and extensions.
 /// Each time, the pool must reopen with consistent metadata, all flushed data and bit-identical
 /// snapshots. Some recovered pools are then written further.
-@Order(1)
 @Execution(ExecutionMode.CONCURRENT)
 class ThinPoolCrashTest {
   private static final long METADATA_BYTES = 1L << 20;
@@ -53,6 +52,7 @@ class ThinPoolCrashTest {
 
   /// Mapping trees of two levels, whose leaves are split, shared and merged.
   @SeededTest(seeds = DEEP_HISTORIES)
+  @Slow
   void treesOfSeveralLeavesSurviveACrash(Random random) throws IOException {
     var history = new History(random, 16L << 20, 16_000, BLOCK_BYTES, 700);
     history.grow(30);
@@ -159,6 +159,7 @@ class ThinPoolCrashTest {
 
   /// Really cuts the power, so that the pool's later I/O fails.
   @SeededTest(seeds = CUT_HISTORIES)
+  @Slow
   void aPoolWhosePowerIsCutFailsAndHarmsNothing(Random random) throws IOException {
     long seed = random.nextLong();
     long operations = run(seed, Long.MAX_VALUE);

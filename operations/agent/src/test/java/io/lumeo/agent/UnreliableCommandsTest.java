@@ -8,6 +8,7 @@ import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.testing.Slow;
+import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,7 +21,6 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
@@ -29,7 +29,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 ///
 /// Afterwards every change was audited first, no lock or inspection clone remains, no hook is
 /// outstanding, every partly grown volume is reported, and every run has ended.
-@Order(1)
 @Execution(ExecutionMode.CONCURRENT)
 @Slow
 class UnreliableCommandsTest {
@@ -103,11 +102,7 @@ class UnreliableCommandsTest {
 
     Simulation(Random random) throws IOException {
       this.random = random;
-      var memory = Path.of("/dev/shm");
-      directory =
-          Files.isWritable(memory)
-              ? Files.createTempDirectory(memory, "story")
-              : Files.createTempDirectory("story");
+      directory = TmpfsTempDirFactory.create();
       fixture = new AgentFixture(directory);
       fixture.configure(RULES);
       host.thick("data", 50).with("ext4", "/srv");

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.alerts.channel.Secret;
 import io.lumeo.alerts.channel.SecretSource;
 import io.lumeo.configuration.syntax.SecretMasker;
+import io.lumeo.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -164,6 +165,7 @@ class SecretTest {
         "ann:hunter2@example.com",
         "htps://example.com/hooks/hunter2"
       })
+  @Slow
   void errorsOmitUrlSecrets(String address) throws IOException {
     var example = SampleConfig.example().replaceAll("(?m)(^| +)#.*$", "");
     var values = Pattern.compile("(?m)(?<=\\w: ).+$").matcher(example).results().toList();

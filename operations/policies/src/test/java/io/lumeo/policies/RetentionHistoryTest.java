@@ -44,7 +44,7 @@ class RetentionHistoryTest {
   void matchesModelForTenYearsInEveryZone() {
     var zones = new ArrayList<>(DistinctTimeZones.distinct());
     Collections.shuffle(zones, new Random(0));
-    for (var zone : zones.subList(0, TestRepetitions.of(zones.size() / 8, zones.size()))) {
+    for (var zone : zones.subList(0, TestRepetitions.of(1, zones.size() / 8, zones.size()))) {
       var policy = RetentionPolicy.defaults("nightly").withZone(zone);
       var history = new History(policy);
       var nightly = CronSchedule.parse("30 2 * * *");

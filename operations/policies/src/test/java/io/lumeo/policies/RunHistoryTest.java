@@ -3,6 +3,7 @@ package io.lumeo.policies;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.testing.SeededTest;
+import io.lumeo.testing.Slow;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.Test;
 class RunHistoryTest {
 
   @Test
+  @Slow
   void inTenYearsOfEveryZoneEachDayHasItsRunAndNoneHasTwo() {
     for (var zone : DistinctTimeZones.distinct()) {
       var nightly =

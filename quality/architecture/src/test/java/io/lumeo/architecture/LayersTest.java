@@ -28,6 +28,7 @@ import org.junit.jupiter.api.TestFactory;
 /// Enforces the package dependencies of ARCHITECTURE.md.
 class LayersTest {
   private static final Pattern MODULE = Pattern.compile("io\\.lumeo\\.(cluster\\.)?\\w+");
+  private static final Map<String, String> LAYERS_BY_PACKAGE = new HashMap<>();
 
   /// The agent's dependencies: all of `manage` except the drivers. Its three packages may use each
   /// other.
@@ -499,10 +500,14 @@ class LayersTest {
 
   /// Returns the nearest enclosing package that has a dependency rule.
   private static String layerOf(JavaClass type) {
+    return LAYERS_BY_PACKAGE.computeIfAbsent(type.getPackageName(), LayersTest::findLayer);
+  }
+
+  private static String findLayer(String packageName) {
     return ARROWS.keySet().stream()
         .map(LayersTest::ours)
-        .filter(name -> (type.getPackageName() + ".").startsWith(name + "."))
+        .filter(name -> (packageName + ".").startsWith(name + "."))
         .max(Comparator.comparingInt(String::length))
-        .orElse(type.getPackageName());
+        .orElse(packageName);
   }
 }

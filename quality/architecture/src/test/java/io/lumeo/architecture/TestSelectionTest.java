@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 /// that the parts of the nightly check cover all tests.
 class TestSelectionTest {
   private static final String COMPATIBILITY = "quality/compatibility";
-  private static final Pattern MODULE = Pattern.compile("<module>(.+)</module>");
+  private static final Pattern MODULE = Pattern.compile("(?m)^ {4}<module>(.+)</module>");
   private static final Pattern TAG = Pattern.compile("(?m)^@Tag\\(\"(.+)\"\\)");
   private static final Pattern NIGHTLY =
       Pattern.compile("(?m)(^ *@Nightly|^ *@SeededTest.*nightly|Repetitions\\.of\\()");
@@ -65,6 +65,39 @@ class TestSelectionTest {
     assertThat(nightlyPartsColumn(1))
         .doesNotHaveDuplicates()
         .containsExactlyInAnyOrderElementsOf(classes);
+  }
+
+  @Test
+  void everyModuleWithUnitTestsIsInExactlyOneSuite() throws IOException {
+    var tested = new ArrayList<String>();
+    for (var module : modules()) {
+      if (testsOf(module).stream().anyMatch(test -> nameOf(test).endsWith("Test"))) {
+        var pom = ProductionCode.ROOT.resolve(module).resolve("pom.xml");
+        tested.addAll(matches(Pattern.compile("</parent>\\s*<artifactId>(.+)<"), pom));
+      }
+    }
+    var suites = ProductionCode.ROOT.resolve("quality/suites");
+    var testJar = Pattern.compile("<artifactId>(.+)<.*\\s*<version>.*\\s*<type>test-jar");
+    var app = matches(Pattern.compile("io.lumeo:(.+):test-jar"), suites.resolve("app/pom.xml"));
+    var scanned = new ArrayList<>(matches(testJar, suites.resolve("core/pom.xml")));
+    scanned.addAll(app);
+
+    assertThat(matches(testJar, suites.resolve("app/pom.xml"))).containsAll(app);
+    assertThat(scanned).containsExactlyInAnyOrderElementsOf(tested);
+  }
+
+  @Test
+  void everyModuleHasATestThatTheQuickRunIncludes() throws IOException {
+    var excluded = Pattern.compile("(@Slow|@Nightly)");
+    for (var module : ProductionCode.modules()) {
+      var quick = new ArrayList<Path>();
+      for (var test : testsOf(module.toString())) {
+        if (nameOf(test).endsWith("Test") && matches(excluded, test).isEmpty()) {
+          quick.add(test);
+        }
+      }
+      assertThat(quick).as("the fast tests of %s", module).isNotEmpty();
+    }
   }
 
   @Test

@@ -30,14 +30,12 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests the web console in a real browser against a real `lumeo up`. The scenarios are in
 /// `app/console/src/test/browser`. `-Drewrite=true` regenerates the manual's screenshots.
-@Order(9)
 @Tag("console")
 @Tag("rest")
 @Tag("accounts")

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.rig.FetchedTools;
 import io.lumeo.testing.rig.Launcher;
 import io.lumeo.testing.rig.UserModeLinuxGuest;
 import java.io.IOException;
@@ -72,13 +73,18 @@ class MachineLifeIT {
 
   /// Boots from new disks.
   private void installDebian() {
-    var debian = script("quality/rig/fetch-tools").run("debian").expectSuccess().stdout().strip();
+    var debian = FetchedTools.path("debian");
     disks = List.of(scratch.resolve("root"), scratch.resolve("tank"), scratch.resolve("other"));
     ExternalTool.named("cp").run("--sparse=always", debian, disks.getFirst()).expectSuccess();
     for (var disk : disks.subList(1, 3)) {
       ExternalTool.named("mkfs.ext4").run("-q", "-F", "-m0", disk, "2G").expectSuccess();
     }
     boot(disks);
+    shell(
+        """
+        echo "DefaultEnvironment='LUMEO_JAVA_OPTIONS=$LUMEO_JAVA_OPTIONS'" >>/etc/systemd/system.conf
+        systemctl set-environment "LUMEO_JAVA_OPTIONS=$LUMEO_JAVA_OPTIONS"
+        """);
   }
 
   @AfterEach
@@ -381,8 +387,8 @@ class MachineLifeIT {
   }
 
   private String prelude() {
-    return "export scratch='/host%s' database=%s %s=-XX:TieredStopAtLevel=1\n%s"
-        .formatted(scratch, DATABASE, Launcher.OPTIONS_VARIABLE, FUNCTIONS);
+    return "export scratch='/host%s' database=%s %s='%s'\n%s"
+        .formatted(scratch, DATABASE, Launcher.OPTIONS_VARIABLE, Launcher.IN_GUEST, FUNCTIONS);
   }
 
   private static ExternalTool script(String path) {

@@ -294,9 +294,15 @@ class ScriptsIT {
   private Path devInARepository() throws IOException {
     var script = dev();
     Files.writeString(scratch.resolve("quality/rig/packages.txt"), "# nothing\n");
-    Files.writeString(scratch.resolve(".gitignore"), "programs\ntarget\n");
+    Files.writeString(scratch.resolve(".gitignore"), "programs\ntarget\n.surefire-*\n");
     program(scratch.resolve("quality/rig/fetch-tools"), "exit 0");
-    program(scratch.resolve("app/console/build"), "exit 0");
+    for (var stub :
+        List.of("app/console/build", "quality/rig/check-machine", "quality/check/coverage")) {
+      program(scratch.resolve(stub), "exit 0");
+    }
+    Files.createFile(
+        Files.createDirectories(scratch.resolve("quality/suites/core")).resolve("pom.xml"));
+    Files.writeString(scratch.resolve("quality/check/class-times.tsv"), "1.5\tio.lumeo.ATest\n");
     var tests = scratch.resolve("engine/persistent-data/src/test/java/io/lumeo/persistentdata");
     Files.createFile(Files.createDirectories(tests).resolve("BTreeTest.java"));
     program(
@@ -388,13 +394,13 @@ class ScriptsIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"spotless:check", "coverage", "integration"})
+  @ValueSource(strings = {"spotless:check", "suites", "integration", "jacoco:report"})
   void aCheckFailsWhicheverOfItsMavensDoes(String argument) throws IOException {
     var script = devInARepository();
     program(programs.resolve("mvn"), "[[ $* != *" + argument + "* ]]");
     assertThat(run(script, javaHome(), "check").expectExit(1).stdout())
         .containsPattern(
-            "check: FAILED at: (formatting|build, unit tests|integration tests, .*)\n$");
+            "check: FAILED at: (formatting|build, unit tests|integration tests, .*|line coverage)\n$");
   }
 
   @Test
@@ -406,8 +412,78 @@ class ScriptsIT {
         "echo \"$*\"; echo 'Tests run: 3, Failures: 0, Errors: 0, Skipped: 0'");
 
     assertThat(run(script, javaHome(), "test").expectSuccess().stdout())
-        .contains(" verify -DexcludedGroups=nightly,slow\n")
-        .endsWith("3 tests passed, 0 failed, 0 skipped\ntest: passed\n");
+        .contains(" verify --activate-profiles suites -Dquick=true\n")
+        .endsWith("tests: 3 passed, 0 failed, 0 skipped\ntest: passed\n");
+  }
+
+  @Test
+  void theTestCommandShowsUnknownWarningsAndRecordsTheTimeOfEachClass() throws IOException {
+    var script = devInARepository();
+    program(
+        programs.resolve("mvn"),
+        """
+        echo '[WARNING] * Required filename-based automodules detected: [re2j-1.8.jar]. *'
+        echo '[WARNING] A.java: unchecked cast'
+        echo '[INFO] Tests run: 1, Time elapsed: 0.25 s -- in io.lumeo.ATest'
+        echo '[INFO] Tests run: 1, Time elapsed: 1,200 s -- in io.lumeo.BTest'
+        """);
+
+    assertThat(run(script, javaHome(), "test").expectSuccess().stdout())
+        .contains("unchecked cast")
+        .doesNotContain("automodules", "[INFO]");
+    assertThat(scratch.resolve("target/test-times.tsv"))
+        .hasContent("1200\tio.lumeo.BTest\n0.2\tio.lumeo.ATest");
+  }
+
+  @Test
+  void repeatStopsAtTheFirstFailureAndNeverPassesWithoutATest() throws IOException {
+    var script = devInARepository();
+    real("nproc");
+    assertThat(run(script, javaHome(), "repeat", "NoTest").expectExit(1).stderr())
+        .contains("no test class 'NoTest'");
+    assertThat(run(script, javaHome(), "repeat", "BTreeTest#none").expectExit(1).stderr())
+        .contains("no test matches");
+    program(
+        programs.resolve("mvn"),
+        """
+        [[ $* != *-DskipTests* ]] || exit 0
+        echo 'Tests run: 1, Failures: 0, Errors: 0, Skipped: 0'
+        printf x >>runs
+        [ "$(<runs)" != xxxxx ]
+        """);
+
+    assertThat(run(script, javaHome(), "repeat", "BTreeTest", 3).expectSuccess().stdout())
+        .contains("tests: 3 passed");
+    assertThat(run(script, javaHome(), "repeat", "BTreeTest").expectExit(1).stdout())
+        .endsWith("repeat: FAILED at: run 2 of 10\n");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"85, 76, 0", "85, 75, 1", "84, 100, 1"})
+  void coverageMustExceedItsMinimumInTheWholeAndReachItInEachModule(
+      int strict, int other, int exitCode) throws IOException {
+    var path = Path.of("quality/check/coverage");
+    Files.createDirectories(scratch.resolve(path).getParent());
+    var script = Files.copy(RepositoryPaths.path(path), scratch.resolve(path));
+    for (var program : List.of("dirname", "sed", "awk")) {
+      real(program);
+    }
+    moduleWithCoverage("base/strict", "<coverage.minimum>0.85</coverage.minimum>", strict);
+    var report = moduleWithCoverage("base/other", "", other);
+
+    assertThat(run(script, List.of()).expectExit(exitCode).stdout())
+        .contains("200 lines  the whole product");
+    Files.delete(report);
+    assertThat(run(script, List.of()).exit()).as("without a module's report").isNotZero();
+  }
+
+  private Path moduleWithCoverage(String name, String pom, int percent) throws IOException {
+    var module = scratch.resolve(name);
+    Files.createDirectories(module.resolve("src/main/java"));
+    Files.writeString(module.resolve("pom.xml"), pom);
+    return Files.writeString(
+        Files.createDirectories(module.resolve("target/site/jacoco")).resolve("jacoco.csv"),
+        "header\n,,,,,,,%d,%d\n".formatted(100 - percent, percent));
   }
 
   @Test
@@ -485,11 +561,11 @@ class ScriptsIT {
     var tests = "[INFO] Tests run: 3, Failures: 0, Errors: 0, Skipped: ";
     program(programs.resolve("mvn"), "echo '" + tests + "0'");
     assertThat(run(script, javaHome(), "check").expectSuccess().stdout())
-        .contains("6 tests passed, 0 failed, 0 skipped")
+        .contains("tests: 6 passed, 0 failed, 0 skipped")
         .endsWith("check: passed\n");
     program(programs.resolve("mvn"), "echo '" + tests + "1'");
     assertThat(run(script, javaHome(), "check").expectExit(1).stdout())
-        .contains("4 tests passed, 0 failed, 2 skipped")
+        .contains("tests: 4 passed, 0 failed, 2 skipped")
         .endsWith("check: FAILED at: test results\n");
   }
 }

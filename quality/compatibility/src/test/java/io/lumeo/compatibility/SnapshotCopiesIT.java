@@ -35,13 +35,11 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests snapshot replication on real LVM, with a second volume group in place of another host.
-@Order(6)
 @Tag("copies")
 @Tag("lvm")
 @Tag("pools")

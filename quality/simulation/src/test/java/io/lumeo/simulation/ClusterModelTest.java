@@ -42,7 +42,7 @@ class ClusterModelTest {
 
   @Test
   void aSeedAlwaysGivesTheSameHistory() throws IOException {
-    for (long seed = 1; seed <= 3; seed++) {
+    for (long seed = 1; seed <= TestRepetitions.of(1, 3, 3); seed++) {
       var once = new SimulationTrace(true);
       var again = new SimulationTrace(true);
       var _ = VolumeSimulation.run(seed, once);
@@ -58,7 +58,7 @@ class ClusterModelTest {
       return Stream.of(Arguments.of(one, 1));
     }
     var wanted = Integer.getInteger("seeds");
-    int count = wanted != null ? wanted : TestRepetitions.of(600, 20_000);
+    int count = wanted != null ? wanted : TestRepetitions.of(1, 600, 20_000);
     long first = wanted != null ? new SplittableRandom().nextLong(1L << 40) : 1;
     return IntStream.iterate(0, done -> done < count, done -> done + SEEDS_AT_ONCE)
         .mapToObj(done -> Arguments.of(first + done, Math.min(SEEDS_AT_ONCE, count - done)));

@@ -14,6 +14,7 @@ import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.problem.Problem;
 import io.lumeo.simulation.SimulatedCluster.Shape;
 import io.lumeo.testing.SeededTest;
+import io.lumeo.testing.Slow;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -216,6 +217,7 @@ class DatanodeFailuresTest {
   }
 
   @Test
+  @Slow
   void thousandsOfReplicasAreReportedRepairedAndCollectedInPages() throws IOException {
     var shape = new Shape(new ExtentGeometry(16, 1), 3, 3, 1, 1, 1 << 20);
     var it = new ClusterScenario(new Random(1), shape, 1, thin(3));

@@ -31,6 +31,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -64,7 +65,7 @@ class FilesTest {
       return;
     }
     var endings = new ArrayList<FileSimulation.Outcome>();
-    int count = Integer.getInteger("seeds", TestRepetitions.of(12, 600));
+    int count = Integer.getInteger("seeds", TestRepetitions.of(1, 12, 600));
     for (long seed = 1; seed <= count; seed++) {
       try {
         endings.add(new FileSimulation(seed, new SimulationTrace(false)).run());
@@ -72,7 +73,15 @@ class FilesTest {
         throw new AssertionError("-Dseed=%d: %s".formatted(seed, VolumeSimulation.reason(e)), e);
       }
     }
-    // Guards against idle runs.
+    assertThat(endings).anyMatch(ending -> ending.stored() > 0);
+    if (count > 1) {
+      expectEveryKindOfEvent(endings);
+    }
+  }
+
+  /// Guards against idle runs. A single history need not have every kind.
+  private static void expectEveryKindOfEvent(List<FileSimulation.Outcome> endings) {
+    int count = endings.size();
     assertThat(endings.stream().mapToInt(FileSimulation.Outcome::stored).sum())
         .isGreaterThan(10 * count);
     assertThat(endings.stream().mapToInt(FileSimulation.Outcome::read).sum())

@@ -71,10 +71,6 @@ final class SimulatedCluster {
 
   static final String ADMIN = "admin";
 
-  /// A strong reference, because a garbage-collected logger loses its level.
-  @SuppressWarnings("UnusedVariable")
-  private static final java.util.logging.Logger LOGS = silenced("io.lumeo.cluster");
-
   /// The initial layout of a cluster.
   ///
   /// @param disks per datanode
@@ -577,12 +573,6 @@ final class SimulatedCluster {
 
   private static List<String> numbered(String role, int count) {
     return IntStream.rangeClosed(1, count).mapToObj(number -> role + "-" + number).toList();
-  }
-
-  private static java.util.logging.Logger silenced(String name) {
-    var logger = java.util.logging.Logger.getLogger(name);
-    logger.setLevel(java.util.logging.Level.OFF);
-    return logger;
   }
 
   /// A master's state machine that tells when it is the first to apply a command.

@@ -25,7 +25,7 @@ class UpgradeModelTest {
       }
       return;
     }
-    int count = Integer.getInteger("seeds", TestRepetitions.of(30, 3000));
+    int count = Integer.getInteger("seeds", TestRepetitions.of(3, 30, 3000));
     long answered = 0;
     long mixedRequests = 0;
     for (long seed = 1; seed <= count; seed++) {

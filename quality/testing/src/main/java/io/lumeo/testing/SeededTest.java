@@ -16,7 +16,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @TestTemplate
 @ExtendWith(SeededTestExtension.class)
 public @interface SeededTest {
-  /// The number of seeds, unless overridden by `-Dseeds`.
+  /// The number of seeds, unless overridden by `-Dseeds`. `./dev test` runs only the first.
   int seeds() default 20;
 
   /// The number of seeds in `./dev check --nightly`, if greater.

@@ -27,7 +27,7 @@ public final class SeededTestExtension implements TestTemplateInvocationContextP
       ExtensionContext context) {
     var method = context.getRequiredTestMethod();
     var counts = method.getAnnotation(SeededTest.class);
-    int count = TestRepetitions.of(counts.seeds(), counts.nightly());
+    int count = TestRepetitions.of(1, counts.seeds(), counts.nightly());
     String name = method.getDeclaringClass().getName() + "." + method.getName();
     return seeds(name, count, System.getProperty("seed", ""), System.getProperty("seeds", ""))
         .mapToObj(Run::new);

@@ -23,7 +23,7 @@ class ProvidedDriverTest {
   public static final class MemoryDriver implements StorageDriver {
     @Override
     public String kind() {
-      return "memory";
+      return "provided";
     }
 
     @Override
@@ -52,7 +52,7 @@ class ProvidedDriverTest {
           file: %1$s/audit.jsonl
         hosts:
           - name: third
-            kind: memory
+            kind: provided
             group: shelf
         """
             .formatted(directory));

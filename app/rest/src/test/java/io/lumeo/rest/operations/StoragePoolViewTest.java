@@ -28,7 +28,7 @@ class StoragePoolViewTest {
     var failed = JsonRecordMapper.with(inventory.pools().getFirst(), "health", health);
 
     assertThat(StoragePoolView.of(inventory, failed, STATUSES, DB1).healthReason())
-        .isEqualTo("it has failed; run 'check-pool --host db1'");
+        .isEqualTo("it has failed; run '%s --host db1'", RemedyAction.CHECK_POOL.of().command());
   }
 
   @Test

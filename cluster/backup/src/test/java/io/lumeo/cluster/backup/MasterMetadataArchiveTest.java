@@ -64,7 +64,11 @@ class MasterMetadataArchiveTest {
   void anArchiveOfTheFirstReleaseIsRestored(@TempDir Path master) throws Exception {
     var old =
         Base64.getMimeDecoder()
-            .decode(Files.readAllBytes(Path.of("src/test/resources/state-0.1.0.base64")));
+            .decode(
+                Files.readAllBytes(
+                    Path.of(
+                        System.getProperty("lumeo.root"),
+                        "cluster/backup/src/test/resources/state-0.1.0.base64")));
     contents(() -> new ByteArrayInputStream(old)).writeInto(directory);
     run("tar", "--format=ustar", "-czf", "archive", "restore/backup.json", "restore/state");
 
@@ -103,6 +107,7 @@ class MasterMetadataArchiveTest {
         Path.of(System.getProperty("java.home"), "bin/java").toString(),
         "-Xmx" + HEAP_MIB + "m",
         "-XX:TieredStopAtLevel=1",
+        "-Dlumeo.scryptCost=4",
         "-cp",
         System.getProperty("java.class.path"),
         RoundTrip.class.getName());

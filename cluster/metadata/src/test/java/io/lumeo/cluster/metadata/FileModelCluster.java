@@ -11,6 +11,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /// A [ModelCluster] with a manual clock, for tests whose files have no data.
 final class FileModelCluster {
@@ -25,6 +26,20 @@ final class FileModelCluster {
     var content = new ClusterFileChange.UploadContent(0, 0, null, "");
     return apply(
         new ClusterFileChange.Put(path, content, new TreeMap<>(metadata), FilePrecondition.NONE));
+  }
+
+  /// Checks the invariants only at the end, because each check reads all files.
+  void putAll(List<String> paths) {
+    var content = new ClusterFileChange.UploadContent(0, 0, null, "");
+    applyAll(
+        paths.stream()
+            .map(path ->
+                new ClusterFileChange.Put(path, content, new TreeMap<>(), FilePrecondition.NONE)));
+  }
+
+  private void applyAll(Stream<ClusterFileChange> changes) {
+    cluster.applyAll(
+        changes.map(change -> new ClusterMetadataCommand.ChangeFiles(0, change, now)).toList());
   }
 
   long delete(String path) {
@@ -47,7 +62,7 @@ final class FileModelCluster {
         page.isPresent();
         page = namespace().expiry(page.get(), now)) {
       cluster.apply(new ClusterMetadataCommand.ExpireDueVersions(page.get().versions(), now));
-      page.get().currentPaths().forEach(path -> apply(new ClusterFileChange.ExpireObject(path)));
+      applyAll(page.get().currentPaths().stream().map(ClusterFileChange.ExpireObject::new));
     }
     files().idleUploads(now).forEach(id -> apply(new ClusterFileChange.AbortUpload(id, true)));
   }

@@ -11,11 +11,11 @@ import io.lumeo.cluster.protocol.files.LifecycleRule.Filter;
 import io.lumeo.cluster.protocol.files.ObjectLockConfig;
 import io.lumeo.cluster.protocol.files.ObjectRetention;
 import io.lumeo.cluster.protocol.files.S3ObjectMetadata;
-import io.lumeo.testing.Slow;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /// Tests lifecycle rules. The clock starts at noon.
@@ -116,13 +116,10 @@ class LifecycleExpirationTest {
 
   /// The names sort differently with and without their slash.
   @Test
-  @Slow
   void scanCoversSeveralPagesOfSeveralBuckets() {
     for (var bucket : List.of("a", "a-b", "c")) {
       configure(bucket, expireAfter(1, ALL));
-      for (int i = 0; i < 200; i++) {
-        model.put(bucket + "/" + i);
-      }
+      model.putAll(IntStream.range(0, 200).mapToObj(i -> bucket + "/" + i).toList());
     }
     model.collectAfter(DAY.multipliedBy(2));
     assertEquals(0, model.files().totals().files());

@@ -88,13 +88,22 @@ public final class ModelCluster {
   }
 
   public ClusterMetadataCommandResult.Applied apply(ClusterMetadataCommand command) {
+    var applied = applyUnchecked(command);
+    assertEquals(List.of(), state.invariantViolations());
+    return applied;
+  }
+
+  /// Checks the invariants only after the last command.
+  void applyAll(List<? extends ClusterMetadataCommand> commands) {
+    commands.forEach(this::applyUnchecked);
+    assertEquals(List.of(), state.invariantViolations());
+  }
+
+  private ClusterMetadataCommandResult.Applied applyUnchecked(ClusterMetadataCommand command) {
     var outcome =
         state.apply(
             ClusterMetadataCommandCodec.decode(ClusterMetadataCommandCodec.encode(command)));
-    var applied =
-        assertInstanceOf(ClusterMetadataCommandResult.Applied.class, outcome, outcome::toString);
-    assertEquals(List.of(), state.invariantViolations());
-    return applied;
+    return assertInstanceOf(ClusterMetadataCommandResult.Applied.class, outcome, outcome::toString);
   }
 
   /// Asserts that a command is rejected, and returns the message.

@@ -17,6 +17,7 @@ import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.testing.Nightly;
+import io.lumeo.testing.Slow;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests a 4+2 erasure-coded file on real datanodes that are then destroyed.
+@Slow
 class ErasureCodedFilesTest {
   /// With its span headers, the file fills exactly two rows of the stripe. A third row would add
   /// two parity blocks for a few bytes.

@@ -437,9 +437,8 @@ class ExtentTransferTest {
     answer.write(UTF_8.encode("<superblock data_block_size=\"128\">"));
     for (long i = 0; i < runs; i++) {
       answer.write(
-          UTF_8.encode(
-              "<different begin=\"%d\" length=\"1\"/>%n<right_only begin=\"%d\" length=\"1\"/>"
-                  .formatted(i < 4 ? 2 * i : 4 * i, 4 * i + 2)));
+          UTF_8.encode("<different begin=\"" + (i < 4 ? 2 * i : 4 * i) + "\" length=\"1\"/>\n"));
+      answer.write(UTF_8.encode("<right_only begin=\"" + (4 * i + 2) + "\" length=\"1\"/>"));
     }
     answer.write(UTF_8.encode("</superblock>"));
     var delta = answer.delta();

@@ -19,6 +19,7 @@ import io.lumeo.testing.InMemoryStorageSystem;
 import io.lumeo.testing.InMemoryStorageSystem.InjectedFault;
 import io.lumeo.testing.ScriptedCommandRunner;
 import io.lumeo.testing.SeededTest;
+import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,7 +32,6 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -39,7 +39,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 /// Seeded fault injection: host operations fail, hang, stop halfway or return garbage, and the
 /// agent crashes. Afterwards every change is audited and closed, every partly grown volume is
 /// reported, and no policy has stopped.
-@Order(2)
 @Execution(ExecutionMode.CONCURRENT)
 class UnreliableHostTest {
   private static final String RULES =
@@ -83,11 +82,7 @@ class UnreliableHostTest {
     private AutoExtendRun growth;
 
     Simulation() throws IOException {
-      var memory = Path.of("/dev/shm");
-      directory =
-          Files.isWritable(memory)
-              ? Files.createTempDirectory(memory, "story")
-              : Files.createTempDirectory("story");
+      directory = TmpfsTempDirFactory.create();
       fixture = new AgentFixture(directory);
       policies = fixture.configure(RULES).policies().stream().map(ResolvedPolicy::of).toList();
       system = new InMemoryStorageSystem("host", fixture.time).group("vg0", 100 * GIB);

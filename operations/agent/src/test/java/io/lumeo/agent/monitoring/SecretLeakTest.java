@@ -35,6 +35,7 @@ class SecretLeakTest {
     var listener = new Listening();
     log.addHandler(listener);
     log.setLevel(Level.ALL);
+    System.getLogger("io.lumeo.probe").log(System.Logger.Level.DEBUG, "probe");
     try (var receiver = RecordingPingServer.open();
         var harness =
             new MonitoringHarness(Files.createDirectory(directory.resolve("state")), "")) {
@@ -76,7 +77,7 @@ class SecretLeakTest {
             .doesNotContain(SECRET);
       }
     }
-    assertThat(logged).noneMatch(text -> text.contains(SECRET));
+    assertThat(logged).isNotEmpty().noneMatch(text -> text.contains(SECRET));
   }
 
   private String yaml(String address) throws IOException {

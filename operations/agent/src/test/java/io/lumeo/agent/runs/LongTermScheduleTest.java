@@ -17,7 +17,9 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.testing.InMemoryStorageSystem;
+import io.lumeo.testing.Slow;
 import io.lumeo.testing.TestRepetitions;
+import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,7 +37,6 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -48,7 +49,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 ///
 /// Outside the nightly check it simulates 18 months, enough for every retention rule to delete
 /// snapshots.
-@Order(3)
 @Execution(ExecutionMode.CONCURRENT)
 class LongTermScheduleTest {
   private static final Instant END =
@@ -67,11 +67,7 @@ class LongTermScheduleTest {
 
     History(String schedule, String zone) throws IOException {
       // Prefer tmpfs, because each of about ten thousand records is synced.
-      var memory = Path.of("/dev/shm");
-      directory =
-          Files.isWritable(memory)
-              ? Files.createTempDirectory(memory, "ten-years")
-              : Files.createTempDirectory("ten-years");
+      directory = TmpfsTempDirFactory.create();
       fixture = new AgentFixture(directory);
       system = new InMemoryStorageSystem("host", fixture.time).group("vg0", 100 * GIB);
       system.thinPool("vg0", "thin", 50 * GIB, GIB);
@@ -183,6 +179,7 @@ class LongTermScheduleTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"Europe/Berlin", "Australia/Lord_Howe"})
+  @Slow
   void everyScheduledRunExecutesOnceAndCorrectSnapshotsRemain(String zone) throws Exception {
     try (var history = new History("30 2 * * *", zone)) {
       var next = history.round();
@@ -257,6 +254,7 @@ class LongTermScheduleTest {
   }
 
   @Test
+  @Slow
   void downtimeLosesNoRunWithoutSayingSo() throws Exception {
     var random = new Random(42);
     try (var history = new History("30 2 * * *", "Europe/Berlin")) {
@@ -284,6 +282,7 @@ class LongTermScheduleTest {
   }
 
   @Test
+  @Slow
   void clockChangesCauseNoDuplicateRunsOrWrongDeletions() throws Exception {
     var random = new Random(7);
     try (var history = new History("0 */6 * * *", "America/New_York")) {

@@ -22,6 +22,7 @@ import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.InMemoryStorageSystem;
 import io.lumeo.testing.InMemoryStorageSystem.InjectedFault;
 import io.lumeo.testing.SeededTest;
+import io.lumeo.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -382,6 +383,7 @@ class SnapshotReplicatorTest {
   /// Simulates months of failures of every kind on both hosts. After each healthy period, exactly
   /// the retained snapshots must exist, with the correct contents.
   @SeededTest(seeds = 1)
+  @Slow
   void monthsOfCutLinesLoseNothingAndLeaveNothingBehind(Random random) throws Exception {
     var made = new TreeMap<Instant, String>();
     protect();

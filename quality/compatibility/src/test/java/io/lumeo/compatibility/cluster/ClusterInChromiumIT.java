@@ -15,7 +15,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,7 +22,6 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests the web console in a real browser against a real cluster. The scenarios are in
 /// `app/console/src/test/browser/cluster`. `-Drewrite=true` regenerates the manual's screenshot.
 @Nightly
-@Order(8)
 @Tag("console")
 @Tag("cluster")
 @Tag("master")

@@ -10,7 +10,6 @@ import io.lumeo.testing.RepositoryPaths;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,7 +17,6 @@ import org.junit.jupiter.api.io.TempDir;
 /// Runs the cluster tutorial: a file system that is written while a datanode, the leading master
 /// and the gateway are killed. It differs from what is typed in one option: the killed stay away,
 /// or a cluster that only waited for them would pass.
-@Order(7)
 @Tag("protocol")
 @Tag("metadata")
 @Tag("master")

@@ -31,7 +31,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -51,7 +50,6 @@ import org.junit.jupiter.api.io.TempDir;
 /// sets the election timeout in milliseconds for an overloaded machine. The history and logs are
 /// kept in `target/faults/SEED`.
 @Tag("node")
-@Order(1)
 class FaultRoundsIT {
   private static final int ROUNDS = Integer.getInteger("rounds", TestRepetitions.of(15, 100));
   private static final long SEED = Long.getLong("seed", 1);

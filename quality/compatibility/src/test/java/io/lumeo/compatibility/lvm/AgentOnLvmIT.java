@@ -46,7 +46,6 @@ import tools.jackson.databind.json.JsonMapper;
 /// guest's pace, regardless of machine load.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@Order(0)
 @Tag("agent")
 @Tag("forecasts")
 @Tag("state")

@@ -35,14 +35,12 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests every `doctor` problem on real LVM, with the remedies from `doctor` and the alerts.
 /// `sick-host.sh` creates all the problems in one guest.
-@Order(7)
 @Tag("reports")
 @Tag("problem")
 class DoctorOnLvmIT {

@@ -15,14 +15,12 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests online extension of volumes and file systems on real LVM. Impossible extensions must be
 /// rejected before any change.
-@Order(3)
 @Tag("lvm")
 class LvmGrowthIT {
   @TempDir Path directory;

@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
 /// Applies every kind of change with Debian 13's LVM, whose options, messages and rounding
 /// sometimes differ from Debian 12's. Results are checked with Debian 12's tools. The tests with
 /// the host's LVM cover data integrity.
-@Order(8)
 @Tag("lvm")
 class LvmOfDebian13IT {
   @TempDir Path directory;

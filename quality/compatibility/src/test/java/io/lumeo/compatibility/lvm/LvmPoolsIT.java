@@ -16,13 +16,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.TreeSet;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests creating, filling, extending, trimming and restoring pools and volume groups on real LVM.
-@Order(4)
 @Tag("lvm")
 class LvmPoolsIT {
   @TempDir Path directory;

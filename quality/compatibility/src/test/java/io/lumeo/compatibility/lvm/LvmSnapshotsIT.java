@@ -19,13 +19,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests creating (under write load), sizing, filling, merging and deleting snapshots on real LVM.
-@Order(5)
 @Tag("lvm")
 class LvmSnapshotsIT {
   @TempDir Path directory;

@@ -12,13 +12,11 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Runs the operations suite on real LVM with ext4 volumes, one under write load. Another writer
 /// uses a separate XFS volume.
-@Order(1)
 @Tag("lvm")
 @Tag("policies")
 class OperationsOnLvmIT extends OperationsSuite {

@@ -19,7 +19,6 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.DynamicTest;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
@@ -27,7 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Causes each failure of the troubleshooting guide on real LVM, checks that the doctor detects it,
 /// and fixes it with the guide's commands.
-@Order(7)
 @Tag("reports")
 @Nightly
 class TroubleshootingGuideIT {

@@ -19,14 +19,12 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Runs the tuning benchmarks with real LVM and fio in a guest. With `-Drewrite` they run longer
 /// and update `docs/how-to/tuning.md`.
-@Order(8)
 @Tag("tuning")
 class TuningIT {
   private static final boolean REWRITE = System.getProperty("rewrite", "").equals("true");

@@ -2,15 +2,14 @@ package io.lumeo.compatibility.pool;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.compatibility.LumeoUpProcess;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
+import io.lumeo.testing.rig.Launcher;
 import io.lumeo.testing.rig.UserModeLinuxGuest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -36,7 +35,7 @@ class MountByNbdClientIT {
             mkdir -p /mnt/vol0 /dev/shm
             cat >/run/lumeo <<'SCRIPT'
             #!/bin/sh
-            exec %s "$@"
+            LUMEO_JAVA_OPTIONS='%s' exec '%s' "$@"
             SCRIPT
             chmod +x /run/lumeo
             cat >/run/up <<'SCRIPT'
@@ -50,10 +49,7 @@ class MountByNbdClientIT {
             SCRIPT
             sh /run/up
             """
-                .formatted(
-                    LumeoUpProcess.command().stream()
-                        .map(word -> "'" + word + "'")
-                        .collect(Collectors.joining(" "))))
+                .formatted(Launcher.IN_GUEST, Launcher.path()))
         .expectSuccess();
   }
 

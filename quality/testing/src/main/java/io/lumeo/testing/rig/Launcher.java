@@ -12,9 +12,14 @@ public final class Launcher {
   /// The variable from which the launcher takes options for its JVM.
   public static final String OPTIONS_VARIABLE = "LUMEO_JAVA_OPTIONS";
 
-  /// JVM options for a process that is too short-lived to benefit from C2 and needs no strong
-  /// password hashing.
-  public static final String SHORT_LIVED = "-ea -XX:TieredStopAtLevel=1 -Dlumeo.passwordCost=4";
+  /// JVM options for a process that is too short-lived to benefit from C2 or from compiling ahead,
+  /// and needs no strong password hashing.
+  public static final String SHORT_LIVED =
+      "-ea -XX:TieredStopAtLevel=1 -XX:-AOTReplayTraining -XX:+UseTransparentHugePages -Dlumeo.passwordCost=4 -Dlumeo.scryptCost=4";
+
+  /// JVM options in a [UserModeLinuxGuest], which has no processor to spare for C2, and in which
+  /// the first touch of each page is slow.
+  public static final String IN_GUEST = "-XX:TieredStopAtLevel=1 -XX:-AOTReplayTraining -Xmn8m";
 
   private Launcher() {}
 

@@ -22,6 +22,7 @@ import io.lumeo.storage.StorageSystemException.Unreachable;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.testing.Slow;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -100,6 +101,7 @@ class BackupFaultTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"missing", "truncated", "altered"})
+  @Slow
   void everyDamagedObjectIsReportedWithExactlyTheBackupsThatItAffects(String damage)
       throws Exception {
     var ids =
@@ -233,6 +235,7 @@ class BackupFaultTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"missing", "truncated", "altered", "bad sector", "denied", "server error"})
+  @Slow
   void afterDamageToAnyFileVerifyNamesWhatRestoreRefusesAndTheNextBackupIsComplete(String damage)
       throws Exception {
     var ids =
