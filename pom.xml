@@ -6,7 +6,7 @@
 
   <groupId>io.lumeo</groupId>
   <artifactId>lumeo</artifactId>
-  <version>0.2.0</version>
+  <version>0.3.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Lumeo</name>
   <description>Thin-provisioned volumes with snapshots, and one tool to protect, grow and monitor storage.</description>
@@ -148,27 +148,30 @@
     <skipUnitTests>${skipTests}</skipUnitTests>
     <skipTests>false</skipTests>
     <analysis.skip>true</analysis.skip>
-    <!-- The minimum line coverage from a module's own tests. Modules without a minimum set jacoco.skip to save time. -->
-    <coverage.minimum>0.00</coverage.minimum>
-    <!-- The last component of the module's package name. Only this package is instrumented, so dependencies run at full speed. -->
-    <coverage.package>${project.artifactId}</coverage.package>
     <!-- JaCoCo's prepare-agent replaces this. -->
     <argLine/>
     <!-- Most tests are too short to benefit from C2. Modules with CPU-heavy tests set this to second.compiler. -->
     <tests.compiler>-XX:TieredStopAtLevel=1</tests.compiler>
-    <!-- By default C2 uses as much CPU as the tests, so limit inlining and compile only very hot code. -->
-    <second.compiler>-XX:FreqInlineSize=50 -XX:MaxInlineLevel=4 -XX:InlineSmallCode=500 -XX:Tier4InvocationThreshold=30000 -XX:Tier4MinInvocationThreshold=3000 -XX:Tier4CompileThreshold=60000</second.compiler>
+    <!-- By default C2 uses as much CPU as the tests, so limit inlining and compile only very hot code, and AES, whose intrinsics only C2 has. -->
+    <second.compiler>-XX:FreqInlineSize=50 -XX:MaxInlineLevel=4 -XX:InlineSmallCode=500 -XX:Tier4InvocationThreshold=30000 -XX:Tier4MinInvocationThreshold=3000 -XX:Tier4CompileThreshold=60000 -XX:CompileCommand=quiet -XX:CompileCommand=CompileThresholdScaling,com.sun.crypto.provider.*::*,0.01</second.compiler>
+    <!-- The integration tests start hundreds of short processes, which would spend a third of their CPU time on C2. -->
+    <commands.compiler>-XX:TieredStopAtLevel=1 -XX:-AOTReplayTraining</commands.compiler>
+    <!-- Page faults and TLB misses take a fifth of a short-lived JVM's time in a virtual machine. -->
+    <tests.pages>-XX:+UseTransparentHugePages -Xlog:pagesize=off</tests.pages>
     <!-- Overrides JUnit's temporary directory factory. Use io.lumeo.testing.TmpfsTempDirFactory for tests that sync often. -->
     <tempdir.factory/>
     <!-- Shared by Surefire and Failsafe. The timeout only ends a hang: no test has a shorter one that a busy machine could exceed. -->
     <tests.jvm>
-      --enable-native-access=ALL-UNNAMED -XX:+EnableDynamicAgentLoading -XX:+UseSerialGC ${tests.compiler} -ea
-      -Dlumeo.passwordCost=4 "-Dlumeo.root=${maven.multiModuleProjectDirectory}"
+      --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow
+      -XX:+EnableDynamicAgentLoading -XX:+UseSerialGC ${tests.compiler} ${tests.pages} -ea
+      -Dlumeo.passwordCost=4 -Dlumeo.scryptCost=4 "-Dlumeo.root=${maven.multiModuleProjectDirectory}"
       -Djunit.jupiter.tempdir.factory.default=${tempdir.factory}
       -Djunit.jupiter.extensions.autodetection.enabled=true
       -Djunit.jupiter.execution.timeout.default=40m
       -Djunit.jupiter.execution.timeout.threaddump.enabled=true
     </tests.jvm>
+    <!-- These would direct the tests to the developer's own storage. -->
+    <tests.ignoredVariables>LUMEO_DIR,LUMEO_CONFIG,LUMEO_STATE,LUMEO_CACHE_DIR,LUMEO_DRIVERS,RESTIC_REPOSITORY,RESTIC_PASSWORD,RESTIC_PASSWORD_FILE,RESTIC_PASSWORD_COMMAND,AWS_PROFILE,AWS_ACCESS_KEY_ID,AWS_SECRET_ACCESS_KEY,AWS_SESSION_TOKEN,AWS_ENDPOINT_URL</tests.ignoredVariables>
     <!-- The nightly check clears this. -->
     <excludedGroups>nightly</excludedGroups>
   </properties>
@@ -682,6 +685,21 @@
         <plugin>
           <artifactId>maven-jar-plugin</artifactId>
           <version>${maven-jar-plugin.version}</version>
+          <executions>
+            <execution>
+              <!-- For quality/suites, and for modules that share fixtures. -->
+              <id>tests</id>
+              <goals>
+                <goal>test-jar</goal>
+              </goals>
+              <configuration>
+                <skipIfEmpty>true</skipIfEmpty>
+                <excludes>
+                  <exclude>junit-platform.properties</exclude>
+                </excludes>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <artifactId>maven-compiler-plugin</artifactId>
@@ -710,6 +728,11 @@
             <!-- Tests run on the class path, so they need no module descriptor and all have native access. -->
             <useModulePath>false</useModulePath>
             <argLine>@{argLine} ${tests.jvm}</argLine>
+            <excludedEnvironmentVariables>${tests.ignoredVariables}</excludedEnvironmentVariables>
+            <environmentVariables>
+              <LC_ALL>C.UTF-8</LC_ALL>
+              <TZ>UTC</TZ>
+            </environmentVariables>
             <skipTests>${skipUnitTests}</skipTests>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
           </configuration>
@@ -721,9 +744,11 @@
             <useModulePath>false</useModulePath>
             <classesDirectory>${project.build.outputDirectory}</classesDirectory>
             <argLine>@{argLine} ${tests.jvm}</argLine>
+            <excludedEnvironmentVariables>${tests.ignoredVariables}</excludedEnvironmentVariables>
             <environmentVariables>
-              <!-- The tests start thousands of short processes, which would spend a third of their CPU time on C2. -->
-              <LUMEO_JAVA_OPTIONS>${tests.compiler}</LUMEO_JAVA_OPTIONS>
+              <LC_ALL>C.UTF-8</LC_ALL>
+              <TZ>UTC</TZ>
+              <LUMEO_JAVA_OPTIONS>${commands.compiler} ${tests.pages} -Dlumeo.scryptCost=4</LUMEO_JAVA_OPTIONS>
             </environmentVariables>
           </configuration>
         </plugin>
@@ -743,6 +768,17 @@
           <groupId>org.jacoco</groupId>
           <artifactId>jacoco-maven-plugin</artifactId>
           <version>${jacoco.version}</version>
+          <executions>
+            <execution>
+              <!-- jacoco:report, whose results quality/check/coverage adds up. -->
+              <id>default-cli</id>
+              <configuration>
+                <dataFile>${maven.multiModuleProjectDirectory}/target/jacoco.exec</dataFile>
+                <excludes>io/lumeo/grpc/generated/**</excludes>
+                <formats>CSV,HTML</formats>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <artifactId>maven-javadoc-plugin</artifactId>
@@ -811,7 +847,30 @@
       </build>
     </profile>
     <profile>
-      <!-- Records line coverage. -->
+      <!-- Compiles the modules without testing them, and then runs their unit tests in shared JVMs. -->
+      <id>suites</id>
+      <modules>
+        <module>quality/suites</module>
+      </modules>
+      <properties>
+        <skipUnitTests>true</skipUnitTests>
+      </properties>
+    </profile>
+    <profile>
+      <!-- ./dev test: no @Slow tests, and one seed for each model. -->
+      <id>quick</id>
+      <activation>
+        <property>
+          <name>quick</name>
+          <value>true</value>
+        </property>
+      </activation>
+      <properties>
+        <excludedGroups>nightly,slow</excludedGroups>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Records the line coverage of all modules in one file. -->
       <id>coverage</id>
       <build>
         <plugins>
@@ -825,10 +884,9 @@
                   <goal>prepare-agent</goal>
                 </goals>
                 <configuration>
-                  <includes>
-                    <include>io.lumeo.${coverage.package}.*</include>
-                    <include>io.lumeo.cluster.${coverage.package}.*</include>
-                  </includes>
+                  <destFile>${maven.multiModuleProjectDirectory}/target/jacoco.exec</destFile>
+                  <includes>io.lumeo.*</includes>
+                  <excludes>*Test:*Test$*:*IT:*IT$*:io.lumeo.testing.*:io.lumeo.simulation.*:io.lumeo.compatibility.*</excludes>
                 </configuration>
               </execution>
             </executions>
@@ -837,7 +895,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Runs *IT, which need root or third-party programs, and then checks the recorded coverage. -->
+      <!-- Runs *IT, which need root or third-party programs. -->
       <id>integration</id>
       <build>
         <plugins>
@@ -849,33 +907,6 @@
                   <goal>integration-test</goal>
                   <goal>verify</goal>
                 </goals>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>org.jacoco</groupId>
-            <artifactId>jacoco-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>coverage</id>
-                <goals>
-                  <goal>report</goal>
-                  <goal>check</goal>
-                </goals>
-                <configuration>
-                  <rules>
-                    <rule>
-                      <element>BUNDLE</element>
-                      <limits>
-                        <limit>
-                          <counter>LINE</counter>
-                          <value>COVEREDRATIO</value>
-                          <minimum>${coverage.minimum}</minimum>
-                        </limit>
-                      </limits>
-                    </rule>
-                  </rules>
-                </configuration>
               </execution>
             </executions>
           </plugin>
@@ -893,6 +924,7 @@
       </activation>
       <properties>
         <tests.compiler/>
+        <commands.compiler/>
       </properties>
     </profile>
   </profiles>

@@ -6,13 +6,12 @@
   <parent>
     <groupId>io.lumeo</groupId>
     <artifactId>lumeo</artifactId>
-    <version>0.2.0</version>
+    <version>0.3.0-SNAPSHOT</version>
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>cli</artifactId>
   <description>The command line.</description>
   <properties>
-    <jacoco.skip>true</jacoco.skip>
     <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
   </properties>
   <dependencies>

@@ -6,14 +6,11 @@
   <parent>
     <groupId>io.lumeo</groupId>
     <artifactId>lumeo</artifactId>
-    <version>0.2.0</version>
+    <version>0.3.0-SNAPSHOT</version>
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>server</artifactId>
   <description>The process: configuration, wiring, start, stop.</description>
-  <properties>
-    <jacoco.skip>true</jacoco.skip>
-  </properties>
   <dependencies>
     <dependency>
       <groupId>io.lumeo</groupId>
@@ -230,9 +227,14 @@
       </plugin>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
-        <configuration>
-          <outputDirectory>${project.basedir}/target/lumeo/lib</outputDirectory>
-        </configuration>
+        <executions>
+          <execution>
+            <id>default-jar</id>
+            <configuration>
+              <outputDirectory>${project.basedir}/target/lumeo/lib</outputDirectory>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

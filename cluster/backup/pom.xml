@@ -6,15 +6,11 @@
   <parent>
     <groupId>io.lumeo</groupId>
     <artifactId>lumeo</artifactId>
-    <version>0.2.0</version>
+    <version>0.3.0-SNAPSHOT</version>
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>backup</artifactId>
   <description>Creates and reads online backups of a cluster.</description>
-  <properties>
-    <!-- Taking a backup needs a whole cluster, so the tests of the server cover that part. -->
-    <jacoco.skip>true</jacoco.skip>
-  </properties>
   <dependencies>
     <dependency>
       <groupId>io.lumeo</groupId>

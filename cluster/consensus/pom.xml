@@ -6,14 +6,13 @@
   <parent>
     <groupId>io.lumeo</groupId>
     <artifactId>lumeo</artifactId>
-    <version>0.2.0</version>
+    <version>0.3.0-SNAPSHOT</version>
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>consensus</artifactId>
   <description>The masters' replicated log, on Apache Ratis.</description>
   <properties>
     <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
-    <jacoco.skip>true</jacoco.skip>
   </properties>
   <dependencies>
     <dependency>

@@ -6,14 +6,13 @@
   <parent>
     <groupId>io.lumeo</groupId>
     <artifactId>lumeo</artifactId>
-    <version>0.2.0</version>
+    <version>0.3.0-SNAPSHOT</version>
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>files</artifactId>
   <description>The files of a cluster: writes their bytes into segments, and reads them from the datanodes.</description>
   <properties>
     <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
-    <jacoco.skip>true</jacoco.skip>
   </properties>
   <dependencies>
     <dependency>

@@ -6,14 +6,13 @@
   <parent>
     <groupId>io.lumeo</groupId>
     <artifactId>lumeo</artifactId>
-    <version>0.2.0</version>
+    <version>0.3.0-SNAPSHOT</version>
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>master</artifactId>
   <description>The leader role: leases, generations, failure detection, repair and garbage collection.</description>
   <properties>
     <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
-    <jacoco.skip>true</jacoco.skip>
   </properties>
   <dependencies>
     <dependency>

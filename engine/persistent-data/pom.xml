@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.lumeo</groupId>
     <artifactId>lumeo</artifactId>
-    <version>0.2.0</version>
+    <version>0.3.0-SNAPSHOT</version>
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>persistent-data</artifactId>
@@ -14,7 +14,6 @@
   <properties>
     <tests.compiler>${second.compiler}</tests.compiler>
     <coverage.minimum>0.85</coverage.minimum>
-    <coverage.package>persistentdata</coverage.package>
   </properties>
   <dependencies>
     <dependency>

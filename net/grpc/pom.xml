@@ -6,14 +6,11 @@
   <parent>
     <groupId>io.lumeo</groupId>
     <artifactId>lumeo</artifactId>
-    <version>0.2.0</version>
+    <version>0.3.0-SNAPSHOT</version>
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>grpc</artifactId>
   <description>A gRPC server on a Unix socket, and the messages of CSI and containerd.</description>
-  <properties>
-    <jacoco.skip>true</jacoco.skip>
-  </properties>
   <dependencies>
     <dependency>
       <groupId>io.lumeo</groupId>
@@ -50,17 +47,6 @@
           <execution>
             <goals>
               <goal>generate</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <!-- The client, for the tests of the plug-ins. -->
-        <artifactId>maven-jar-plugin</artifactId>
-        <executions>
-          <execution>
-            <goals>
-              <goal>test-jar</goal>
             </goals>
           </execution>
         </executions>

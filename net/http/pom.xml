@@ -6,14 +6,11 @@
   <parent>
     <groupId>io.lumeo</groupId>
     <artifactId>lumeo</artifactId>
-    <version>0.2.0</version>
+    <version>0.3.0-SNAPSHOT</version>
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>http</artifactId>
   <description>The HTTP server and client: routes, authentication, error responses, OpenAPI and limits.</description>
-  <properties>
-    <jacoco.skip>true</jacoco.skip>
-  </properties>
   <dependencies>
     <dependency>
       <groupId>org.apache.httpcomponents.client5</groupId>

@@ -6,13 +6,12 @@
   <parent>
     <groupId>io.lumeo</groupId>
     <artifactId>lumeo</artifactId>
-    <version>0.2.0</version>
+    <version>0.3.0-SNAPSHOT</version>
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>service</artifactId>
   <description>Application services: the use cases behind the CLI, the REST API and plug-ins.</description>
   <properties>
-    <jacoco.skip>true</jacoco.skip>
     <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
   </properties>
   <dependencies>

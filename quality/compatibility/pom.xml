@@ -6,13 +6,13 @@
   <parent>
     <groupId>io.lumeo</groupId>
     <artifactId>lumeo</artifactId>
-    <version>0.2.0</version>
+    <version>0.3.0-SNAPSHOT</version>
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>compatibility</artifactId>
   <description>Our pools and servers under thin_check, dm-thin, LVM, qemu, libnbd, fio and Prometheus.</description>
   <properties>
-    <jacoco.skip>true</jacoco.skip>
+    <tests.compiler>${second.compiler}</tests.compiler>
   </properties>
   <dependencies>
     <dependency>

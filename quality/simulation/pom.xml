@@ -6,14 +6,13 @@
   <parent>
     <groupId>io.lumeo</groupId>
     <artifactId>lumeo</artifactId>
-    <version>0.2.0</version>
+    <version>0.3.0-SNAPSHOT</version>
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>simulation</artifactId>
   <description>A whole cluster in one thread, from a seed, under every fault.</description>
   <properties>
     <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
-    <jacoco.skip>true</jacoco.skip>
     <tests.compiler>${second.compiler}</tests.compiler>
     <!-- A sixth of a history's time would go into stack traces, most of which is JUnit. -->
     <argLine>-XX:MaxJavaStackTraceDepth=32</argLine>

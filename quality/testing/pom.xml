@@ -6,14 +6,11 @@
   <parent>
     <groupId>io.lumeo</groupId>
     <artifactId>lumeo</artifactId>
-    <version>0.2.0</version>
+    <version>0.3.0-SNAPSHOT</version>
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>testing</artifactId>
   <description>Crashing disks, simulated clocks, seeded tests, the real-kernel rig.</description>
-  <properties>
-    <jacoco.skip>true</jacoco.skip>
-  </properties>
   <dependencies>
     <dependency>
       <groupId>io.lumeo</groupId>
