@@ -14,6 +14,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.RpcHandler;
+import io.lumeo.testing.Slow;
 import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.ByteArrayInputStream;
 import java.lang.foreign.MemorySegment;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The commands of `lumeo client` on a real cluster.
+@Slow
 class ClusterFileCommandsTest {
   @TempDir(factory = TmpfsTempDirFactory.class)
   static Path directory;

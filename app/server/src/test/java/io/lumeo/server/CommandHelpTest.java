@@ -7,6 +7,7 @@ import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.HelpLayout;
 import io.lumeo.cli.LumeoCommand;
 import io.lumeo.service.local.ProcessEnvironment;
+import io.lumeo.testing.Slow;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -51,6 +52,7 @@ class CommandHelpTest {
   }
 
   @Test
+  @Slow
   void everyHelpEndsWithExamplesThatParse() {
     for (var command : withSubcommands(root).toList()) {
       var examples = HelpLayout.examples(command.getCommandSpec());

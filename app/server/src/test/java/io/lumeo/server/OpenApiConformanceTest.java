@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Compares the server's OpenAPI document with its behavior and with the reference.
+@Slow
 class OpenApiConformanceTest {
   /// Operations that the native pool used here does not support; `HostChangesApiTest` covers them.
   /// `ThirdPartyDriverTest` covers those that need a second pool or a file system.
@@ -125,7 +126,6 @@ class OpenApiConformanceTest {
   }
 
   @Test
-  @Slow
   void everyOperationAnswersAsItIsDescribed() throws Exception {
     var migration = server.beginMigration();
     var names = server.populate();

@@ -19,6 +19,7 @@ import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.FakeDriver;
 import io.lumeo.testing.InMemoryStorageSystem;
 import io.lumeo.testing.ScriptedCommandRunner;
+import io.lumeo.testing.Slow;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.http.HttpResponse;
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Verifies that a third-party driver, [FakeDriver], works with commands, REST, policies,
 /// auto-extend, alerts and reports. Only its `kind` is configured.
+@Slow
 class ThirdPartyDriverTest {
   /// The test fills a shelf instantly, and the burst alert would temporarily inhibit the expected
   /// alert.

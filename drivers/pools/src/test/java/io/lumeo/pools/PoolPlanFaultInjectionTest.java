@@ -20,6 +20,7 @@ import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.PlanOutcome.Result;
 import io.lumeo.testing.RecordSamples;
+import io.lumeo.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -201,6 +202,7 @@ class PoolPlanFaultInjectionTest {
 
   @ParameterizedTest
   @MethodSource("scenarios")
+  @Slow
   void aPlanWhoseProcessWasKilledIsFinishedOrUndone(Scenario scenario) throws Exception {
     for (var kill : List.of(Fault.DIES_BEFORE, Fault.DIES_AFTER)) {
       int tried =
@@ -252,6 +254,7 @@ class PoolPlanFaultInjectionTest {
 
   @ParameterizedTest
   @MethodSource("scenarios")
+  @Slow
   void changeWithLostResponseIsDetectedAsDone(Scenario scenario) throws Exception {
     atEveryChange(
         scenario,

@@ -11,6 +11,7 @@ import io.lumeo.testing.CrashingDisk;
 import io.lumeo.testing.DiskFault;
 import io.lumeo.testing.DiskFault.Operation;
 import io.lumeo.testing.SeededTest;
+import io.lumeo.testing.Slow;
 import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -222,6 +223,7 @@ class MetadataResizeScenariosTest {
   }
 
   @SeededTest(seeds = 2)
+  @Slow
   void aDeviceThatIsDeletedInStepsCanBeDeletedAfterACrashAtAnyOfThem(Random random)
       throws IOException {
     try (var scenario = wideAndFull(40_000)) {

@@ -3,6 +3,7 @@ package io.lumeo.audit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.state.StateDatabase;
+import io.lumeo.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,6 +27,7 @@ class ConcurrentAuditWritersTest {
   }
 
   @Test
+  @Slow
   void twoProcessesWriteOneChainThroughAllItsFiles() throws Exception {
     try (var journal = journal(true, 20_000)) {
       journal.add(1);

@@ -10,6 +10,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.syntax.elements.GivenClassesConjunction;
+import io.lumeo.testing.Slow;
 import java.io.PrintStream;
 import java.lang.module.ModuleFinder;
 import java.lang.module.ModuleReference;
@@ -21,6 +22,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /// The rules of CODE.md that the compiler does not check.
+@Slow
 class CodingRulesTest {
   private static final String[] ENGINE = {
     "io.lumeo.block", "io.lumeo.block.linux", "io.lumeo.persistentdata", "io.lumeo.thin.."
@@ -29,7 +31,7 @@ class CodingRulesTest {
   @Test
   void publicClassesHaveUniqueSimpleNames() {
     assertThat(
-            ProductionCode.CLASSES.stream()
+            ProductionCode.classes().stream()
                 .filter(JavaClass::isTopLevelClass)
                 .filter(type -> type.getModifiers().contains(JavaModifier.PUBLIC))
                 .map(JavaClass::getSimpleName))
@@ -152,6 +154,6 @@ class CodingRulesTest {
   }
 
   private static void check(ArchRule rule) {
-    rule.allowEmptyShould(true).check(ProductionCode.CLASSES);
+    rule.allowEmptyShould(true).check(ProductionCode.classes());
   }
 }

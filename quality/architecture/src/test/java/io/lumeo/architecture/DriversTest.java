@@ -3,12 +3,14 @@ package io.lumeo.architecture;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.testing.Slow;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /// Verifies that code above the drivers depends on capabilities and cannot determine the kind of a
 /// system or pool.
+@Slow
 class DriversTest {
   /// The drivers, and the class that chooses one for a configured system.
   private static final String DRIVERS =
@@ -49,7 +51,7 @@ class DriversTest {
         .should()
         .dependOnClassesThat()
         .haveNameMatching("io.lumeo.(lvm|pools|thin|rest|configuration|cli.(lvm|pools))[.].*")
-        .check(ProductionCode.CLASSES);
+        .check(ProductionCode.classes());
   }
 
   @Test
@@ -63,12 +65,13 @@ class DriversTest {
   void driversLeaveTheSharedRulesToThePlanBuilder() {
     var drivers =
         List.of("io.lumeo.pools", "io.lumeo.lvm", "io.lumeo.ceph", "io.lumeo.cluster.driver");
-    var builders = ProductionCode.CLASSES.get("io.lumeo.storage.plan.PlanBuilder").getSubclasses();
+    var builders =
+        ProductionCode.classes().get("io.lumeo.storage.plan.PlanBuilder").getSubclasses();
     assertThat(builders.stream().map(type -> type.getPackageName().replace(".plan", "")))
         .containsOnlyOnceElementsOf(drivers);
 
     var calls =
-        ProductionCode.CLASSES.stream()
+        ProductionCode.classes().stream()
             .filter(type -> drivers.stream().anyMatch(type.getPackageName()::startsWith))
             .flatMap(type -> type.getCodeUnitCallsFromSelf().stream())
             .map(call -> call.getTargetOwner().getSimpleName() + "." + call.getName())
@@ -87,14 +90,14 @@ class DriversTest {
   /// Both are regular expressions for class names without `io.lumeo.`.
   private static void onlyKnownTo(String known, String allowed) {
     var target = withNestedClasses(known);
-    assertThat(ProductionCode.CLASSES).anyMatch(type -> type.getName().matches(target));
+    assertThat(ProductionCode.classes()).anyMatch(type -> type.getName().matches(target));
     noClasses()
         .that()
         .haveNameNotMatching(withNestedClasses(allowed))
         .should()
         .dependOnClassesThat()
         .haveNameMatching(target)
-        .check(ProductionCode.CLASSES);
+        .check(ProductionCode.classes());
   }
 
   private static String withNestedClasses(String names) {

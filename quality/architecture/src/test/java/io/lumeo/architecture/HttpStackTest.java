@@ -4,12 +4,14 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import org.junit.jupiter.api.Test;
 
 /// There is one HTTP server and one HTTP client, both in `io.lumeo.http`.
+@Slow
 class HttpStackTest {
   private static final String HTTP = "io.lumeo.http..";
 
@@ -21,7 +23,7 @@ class HttpStackTest {
         .should()
         .dependOnClassesThat()
         .resideInAPackage("io.helidon..")
-        .check(ProductionCode.CLASSES);
+        .check(ProductionCode.classes());
   }
 
   @Test
@@ -32,7 +34,7 @@ class HttpStackTest {
         .should()
         .dependOnClassesThat()
         .resideInAPackage("org.apache.hc..")
-        .check(ProductionCode.CLASSES);
+        .check(ProductionCode.classes());
   }
 
   @Test
@@ -44,7 +46,7 @@ class HttpStackTest {
         .dependOnClassesThat()
         .haveNameMatching(
             "(com\\.sun\\.net\\.httpserver|java\\.net\\.http)\\..*|java.*URLConnection")
-        .check(ProductionCode.CLASSES);
+        .check(ProductionCode.classes());
   }
 
   /// The benchmarks' client is minimal, because it shares the CPUs with the servers that it
@@ -70,6 +72,6 @@ class HttpStackTest {
             ".*\\.(ApiRoute|ErrorResponse|RequestAuthenticator|OpenApiGenerator|SlowRequestLog|HelidonHandlerAdapter|HttpRequestBody)")
         .should()
         .resideInAPackage(HTTP)
-        .check(ProductionCode.CLASSES);
+        .check(ProductionCode.classes());
   }
 }

@@ -11,6 +11,7 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import io.lumeo.testing.Slow;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
 /// Enforces the package dependencies of ARCHITECTURE.md.
+@Slow
 class LayersTest {
   private static final Pattern MODULE = Pattern.compile("io\\.lumeo\\.(cluster\\.)?\\w+");
   private static final Map<String, String> LAYERS_BY_PACKAGE = new HashMap<>();
@@ -365,7 +367,7 @@ class LayersTest {
       expected.add(file.getFileName().toString().replace(".java", ""));
     }
     var scanned = new TreeSet<String>();
-    for (var type : ProductionCode.CLASSES) {
+    for (var type : ProductionCode.classes()) {
       scanned.add(topLevel(type).getSimpleName());
     }
     assertThat(scanned).containsAll(expected);
@@ -375,7 +377,7 @@ class LayersTest {
   @Test
   void everyPackageIsInThePicture() {
     var packages = new TreeSet<String>();
-    for (var type : ProductionCode.CLASSES) {
+    for (var type : ProductionCode.classes()) {
       if (!isDescriptor(type)) {
         packages.add(layerOf(type));
       }
@@ -411,13 +413,13 @@ class LayersTest {
                   }
                 }))
         .allowEmptyShould(true)
-        .check(ProductionCode.CLASSES);
+        .check(ProductionCode.classes());
   }
 
   @Test
   void noModuleUsesAHigherLayer() {
     var ranks = new HashMap<String, Integer>();
-    for (var type : ProductionCode.CLASSES) {
+    for (var type : ProductionCode.classes()) {
       var file = Path.of(type.getSource().orElseThrow().getUri());
       ranks.put(
           type.getName(),
@@ -426,7 +428,7 @@ class LayersTest {
     }
     assertThat(Set.copyOf(ranks.values())).hasSameSizeAs(ProductionCode.LAYERS).doesNotContain(-1);
     assertThat(
-            ProductionCode.CLASSES.stream()
+            ProductionCode.classes().stream()
                 .flatMap(type -> type.getDirectDependenciesFromSelf().stream())
                 .filter(use ->
                     ranks.getOrDefault(use.getTargetClass().getName(), 0)
@@ -469,7 +471,7 @@ class LayersTest {
             return "modules";
           }
         };
-    slices().assignedFrom(modules).should().beFreeOfCycles().check(ProductionCode.CLASSES);
+    slices().assignedFrom(modules).should().beFreeOfCycles().check(ProductionCode.classes());
   }
 
   @Test
@@ -483,7 +485,7 @@ class LayersTest {
         .orShould()
         .dependOnClassesThat()
         .haveFullyQualifiedName("java.lang.foreign.SymbolLookup")
-        .check(ProductionCode.CLASSES);
+        .check(ProductionCode.classes());
   }
 
   private static JavaClass topLevel(JavaClass type) {

@@ -5,10 +5,12 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import io.lumeo.testing.Slow;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 /// Keeps the master's components free of cycles, so that each can be read and tested by itself.
+@Slow
 class MasterStructureTest {
   @Test
   void packagesFormNoCycle() {
@@ -25,7 +27,7 @@ class MasterStructureTest {
         .assignedFrom(new MasterSlices(unit))
         .should()
         .beFreeOfCycles()
-        .check(ProductionCode.CLASSES);
+        .check(ProductionCode.classes());
   }
 
   private record MasterSlices(Function<JavaClass, String> unit) implements SliceAssignment {

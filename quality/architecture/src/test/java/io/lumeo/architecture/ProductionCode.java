@@ -19,14 +19,21 @@ final class ProductionCode {
 
   static final Path ROOT = Path.of(System.getProperty("lumeo.root")).toAbsolutePath();
 
-  /// The main classes of all modules. Tests and generated code are exempt.
-  static final JavaClasses CLASSES =
-      new ClassFileImporter()
-          .withImportOption(location ->
-              !location.contains("jmh_generated") && !location.contains("/grpc/generated/"))
-          .importPaths(outputs());
+  /// The import is slow, and tests of the sources do not need it.
+  private static final class Imported {
+    static final JavaClasses CLASSES =
+        new ClassFileImporter()
+            .withImportOption(location ->
+                !location.contains("jmh_generated") && !location.contains("/grpc/generated/"))
+            .importPaths(outputs());
+  }
 
   private ProductionCode() {}
+
+  /// The main classes of all modules. Tests and generated code are exempt.
+  static JavaClasses classes() {
+    return Imported.CLASSES;
+  }
 
   /// The modules, as directories with main sources.
   static List<Path> modules() {

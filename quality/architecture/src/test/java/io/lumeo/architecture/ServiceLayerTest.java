@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaModifier;
+import io.lumeo.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
@@ -12,6 +13,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /// The CLI and the REST resources parse, call a service, and render (docs/design/service-layer.md).
+@Slow
 class ServiceLayerTest {
   private static final String FRONT_ENDS = "io.lumeo.(cli|rest.operations)[.].*";
 
@@ -112,7 +114,7 @@ class ServiceLayerTest {
   @Test
   void sharedServicesReturnFieldsInsteadOfSentences() {
     var methods =
-        ProductionCode.CLASSES.stream()
+        ProductionCode.classes().stream()
             .filter(type -> isSharedService(type.getSimpleName()))
             .flatMap(type -> type.getMethods().stream())
             .filter(method ->
@@ -151,7 +153,9 @@ class ServiceLayerTest {
 
   private static Stream<JavaAccess<?>> callsFrom(String classNames) {
     var origins =
-        ProductionCode.CLASSES.stream().filter(type -> type.getName().matches(classNames)).toList();
+        ProductionCode.classes().stream()
+            .filter(type -> type.getName().matches(classNames))
+            .toList();
     assertThat(origins).isNotEmpty();
     return origins.stream().flatMap(type -> type.getCodeUnitAccessesFromSelf().stream());
   }

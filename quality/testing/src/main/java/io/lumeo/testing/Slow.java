@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Tag;
 /// Marks a test that `./dev test` runs only when it is selected by name. `./dev check` runs it, and
 /// counts its coverage.
 ///
-/// Use it for a test of ten seconds or more whose subject also has faster tests.
+/// Use it for a test of several seconds or more whose subject also has faster tests.
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)
 @Tag("slow")

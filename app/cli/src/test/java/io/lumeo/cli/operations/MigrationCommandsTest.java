@@ -11,6 +11,7 @@ import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.testing.ScriptedCommandRunner;
+import io.lumeo.testing.Slow;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -243,6 +244,7 @@ class MigrationCommandsTest {
   }
 
   @Test
+  @Slow
   void onLvmAMountedVolumeIsStoppedFirstAndAKilledFinishIsRunAgain() {
     host.pool("second", 100);
     stepwise("migration start here:mail here:vg/second");

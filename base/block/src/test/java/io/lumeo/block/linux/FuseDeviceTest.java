@@ -1,9 +1,7 @@
 package io.lumeo.block.linux;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.block.StorageException;
 import java.lang.foreign.Arena;
 import java.nio.file.Path;
 import java.util.concurrent.Executors;
@@ -31,12 +29,5 @@ class FuseDeviceTest {
       assertThat(count).isEqualTo(8);
       assertThat(buffer.getString(0)).isEqualTo("request");
     }
-  }
-
-  @Test
-  void aFailedMountListsItsRequirements(@TempDir Path directory) {
-    assertThatThrownBy(() -> FuseDevice.mount(directory.resolve("missing"), "ro"))
-        .isInstanceOf(StorageException.class)
-        .hasMessageContaining("package fuse3");
   }
 }

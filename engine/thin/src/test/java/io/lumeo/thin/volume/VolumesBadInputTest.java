@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.StorageException;
+import io.lumeo.testing.Slow;
 import io.lumeo.thin.AutoExtendConfig;
 import io.lumeo.thin.FormatIT;
 import io.lumeo.thin.MetadataImage;
@@ -434,6 +435,7 @@ class VolumesBadInputTest {
   /// The catalog is cut at every byte, as the machine can stop while it is written; the metadata is
   /// that of before the batch, or of after it.
   @Test
+  @Slow
   void batchIsAtomicAtAnyCrashPoint() throws IOException {
     var before = Files.readAllBytes(files.metadata());
     long begin = Files.size(files.catalog());

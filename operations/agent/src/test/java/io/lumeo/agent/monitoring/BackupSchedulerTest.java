@@ -29,6 +29,7 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.testing.InMemoryStorageSystem;
+import io.lumeo.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -87,6 +88,7 @@ class BackupSchedulerTest {
   }
 
   @Test
+  @Slow
   void backupsAreIncrementalAndFollowTheirOwnRetention() throws Exception {
     configure("0 12 * * *", "");
     assertThat(metric("lumeo_lv_backup_timestamp_seconds")).isZero();

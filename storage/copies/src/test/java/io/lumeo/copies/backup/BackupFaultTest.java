@@ -82,6 +82,7 @@ class BackupFaultTest {
   }
 
   @Test
+  @Slow
   void aPruneCanCrashAtEveryRequest() throws Exception {
     it.backUp(tuesday);
     it.forget("home@monday");

@@ -8,6 +8,7 @@ import io.lumeo.copies.objects.InMemoryObjectStore;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Busy;
 import io.lumeo.storage.StorageSystemException.OutOfSpace;
+import io.lumeo.testing.Slow;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -20,6 +21,7 @@ class RepositoryPrunerTest {
 
   @ParameterizedTest
   @ValueSource(longs = {-BLOB_BYTES, 0, 300, 600, BLOB_BYTES})
+  @Slow
   void aFullBucketCanBeVerifiedAndPruned(long freeBytes) throws Exception {
     var it = BlobFixture.create(store, BLOB_BYTES);
     var kept = halfUsedPacks(it);
