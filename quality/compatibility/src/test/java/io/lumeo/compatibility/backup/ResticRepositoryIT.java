@@ -88,11 +88,16 @@ class ResticRepositoryIT {
 
     var pipe = directory.resolve("pipe");
     ExternalTool.named("mkfifo").run(pipe).expectSuccess();
-    // Changing a key takes an exclusive lock, and then waits for the new password.
-    try (var _ =
-        rig.restic()
-            .start("key", "passwd", "--new-password-file", pipe)
-            .await(() -> count("locks") > 0)) {
+    // Changing a key takes an exclusive lock, and then waits for the new password. The lock file
+    // alone
+    // is not enough: restic withdraws it if another appears within 200 ms.
+    try (var writer =
+            ExternalTool.named("sh")
+                .start("-c", "exec 3>$0; echo opened; exec sleep infinity", pipe);
+        var _ =
+            rig.restic()
+                .start("key", "passwd", "--new-password-file", pipe)
+                .await(() -> writer.output().contains("opened"))) {
       assertThat(rig.lumeo("backup create v REPO").expectExit(ExitCode.BUSY.code()).stderr())
           .contains("is locked by process");
     }
