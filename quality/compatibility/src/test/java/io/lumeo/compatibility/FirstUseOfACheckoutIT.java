@@ -156,7 +156,7 @@ class FirstUseOfACheckoutIT {
         scratch.resolve("java/bin/java"),
         """
         #!/bin/sh
-        case $* in *Training*) ;; *) exit 0 ;; esac
+        case $* in *TrainingRun*) ;; *) exit 0 ;; esac
         echo once >>%1$s
         until [ "$(wc -l <%1$s)" -gt 1 ] || grep -q -- "-> FLOCK .*:$(stat -c %%i %2$s) " /proc/locks; do :; done
         """
