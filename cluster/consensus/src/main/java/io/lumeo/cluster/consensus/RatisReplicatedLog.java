@@ -51,6 +51,7 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
+import org.apache.ratis.util.AwaitToRun;
 import org.apache.ratis.util.ExitUtils;
 import org.jspecify.annotations.Nullable;
 
@@ -313,6 +314,9 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
     try (commitIndex;
         var _ = (Closeable) this::repairVoteFile;
         server) {
+      if (wasRunning) {
+        stopCacheEviction();
+      }
       transferLeadership();
     } finally {
       appendExecutor.shutdown();
@@ -321,6 +325,20 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
     }
     if (wasRunning) {
       new RaftDirectoryManifest(settings.directory()).recordShutdown();
+    }
+  }
+
+  /// Ratis 3.3.0 closes its log by joining the cache eviction thread while it holds the lock that
+  /// this thread takes. That deadlocks if an eviction is due, as after a leadership transfer. No
+  /// public method stops the thread earlier.
+  private void stopCacheEviction() {
+    var log = division.getRaftLog();
+    try {
+      var field = log.getClass().getDeclaredField("cacheEviction");
+      field.setAccessible(true);
+      ((AwaitToRun) field.get(log)).close();
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError("Ratis has changed; check whether it still needs this workaround", e);
     }
   }
 
