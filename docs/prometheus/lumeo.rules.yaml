@@ -11,6 +11,15 @@ groups:
           summary: "Pool {{ $labels.vg }}/{{ $labels.pool }} on {{ $labels.host }} has failed"
           description: "No volume of the pool can be read or written."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only\nBack up the pool metadata before a repair; the backup is small. Repeating a repair may lose more data."
+      - alert: PoolIoErrors
+        expr: "lumeo_problem{code=\"pool-io-errors\"} >= 1"
+        labels:
+          severity: critical
+          threshold: "1"
+        annotations:
+          summary: "The disk under a pool returns errors: {{ $labels.object }} on {{ $labels.host }}"
+          description: "Reads, writes or flushes have failed. The counts stay until they are cleared, or until the pool is moved to another disk."
+          next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: PoolReadOnly
         expr: "lumeo_thin_pool_state{state=\"ro\"} >= 1"
         labels:
@@ -18,7 +27,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "Pool {{ $labels.vg }}/{{ $labels.pool }} on {{ $labels.host }} is read-only"
-          description: "Writes to all volumes of the pool fail. Usually its metadata is full or could not be written."
+          description: "Writes to all volumes of the pool fail. Usually its disk has failed a write, or its metadata is full."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: PoolOutOfSpace
         expr: "lumeo_thin_pool_state{state=\"out_of_data\"} >= 1"

@@ -9,5 +9,6 @@ module io.lumeo.thin {
 
   exports io.lumeo.thin;
   exports io.lumeo.thin.volume;
+  exports io.lumeo.thin.disk;
   exports io.lumeo.thin.repair;
 }

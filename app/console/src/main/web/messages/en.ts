@@ -132,6 +132,8 @@ export const en = {
     'pool.check': 'Check a pool and clear needs-check',
     'pool.repair': 'Repair a pool',
     'pool.restore': 'Restore a pool from a dump',
+    'pool.clear-errors': 'Clear the disk errors of a pool',
+    'pool.move': 'Move a pool',
     'pool.scrub': 'Scrub a pool',
     'pool.set': 'Set an option of a pool',
     'remedy.create': 'Apply a remedy',
@@ -531,9 +533,14 @@ export const en = {
     verify: 'Verify',
   },
 
+  diskErrors: {
+    clear: 'Clear disk errors',
+    counts: (reads: number, writes: number, flushes: number) => `The disk has had ${reads} read, ${writes} write and ${flushes} flush errors.`,
+    about: 'Clearing the counts repairs nothing. To replace the disk, run “lumeo pool move” on the server.',
+  },
   scrub: {
     action: 'Scrub',
-    about: 'Reads the snapshots that have backups, and compares them with the checksums of those backups. The pool stays in use.',
+    about: 'Reads all data, and compares the snapshots that have backups with their checksums. The pool stays in use.',
     mode: 'If data is damaged',
     modes: { check: 'Report it', repair: 'Repair it', 'repair-copies': 'Repair it and its copies', accept: 'Accept it' },
     hints: {

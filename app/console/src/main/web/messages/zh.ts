@@ -130,6 +130,8 @@ export const zh: Messages = {
     'pool.check': '检查存储池并清除其标记',
     'pool.repair': '修复存储池',
     'pool.restore': '从转储恢复存储池',
+    'pool.clear-errors': '清除存储池的磁盘错误',
+    'pool.move': '迁移存储池',
     'pool.scrub': '巡检存储池',
     'pool.set': '设置存储池选项',
     'remedy.create': '执行修复措施',
@@ -526,9 +528,14 @@ export const zh: Messages = {
     verify: '校验',
   },
 
+  diskErrors: {
+    clear: '清除磁盘错误',
+    counts: (reads, writes, flushes) => `磁盘发生了 ${reads} 次读取错误、${writes} 次写入错误和 ${flushes} 次刷新错误。`,
+    about: '清除计数不会修复任何数据。要更换磁盘，请在服务器上运行“lumeo pool move”。',
+  },
   scrub: {
     action: '巡检',
-    about: '读取已有备份的快照，并与备份中的校验和比较。存储池可照常使用。',
+    about: '读取全部数据，并将已有备份的快照与备份中的校验和比较。存储池可照常使用。',
     mode: '发现数据损坏时',
     modes: { check: '仅报告', repair: '修复', 'repair-copies': '修复损坏及其副本', accept: '接受' },
     hints: {

@@ -15,7 +15,7 @@ import { useMessages } from '../messages/index.ts';
 import { AlertsOf } from './alerts.tsx';
 import { GrowPool } from './changes.tsx';
 import { UnreachableHosts } from './hosts.tsx';
-import { ScrubPool } from './scrub.tsx';
+import { ClearDiskErrors, ScrubPool } from './scrub.tsx';
 import { Volumes } from './volumes.tsx';
 
 /** The pools of all systems in one list. */
@@ -81,6 +81,7 @@ export function PoolPage({ system, id }: { system: string; id: string }) {
             <ExtendPool pool={pool} />
             <ExtendPool pool={pool} isMetadata />
             <ScrubPool pool={pool} />
+            <ClearDiskErrors pool={pool} />
           </>
         )
       }

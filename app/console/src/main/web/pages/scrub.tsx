@@ -20,6 +20,20 @@ export function ScrubPool({ pool }: { pool: Located<Pool> }) {
   return pool.capabilities.includes('scrub') && <Opener label={t.scrub.action} dialog={(onClose) => <ScrubDialog pool={pool} onClose={onClose} />} />;
 }
 
+/** Resets the error counts of a pool's disk, if it has any. */
+export function ClearDiskErrors({ pool }: { pool: Located<Pool> }) {
+  const { t } = useMessages();
+  const { reads = 0, writes = 0, flushes = 0 } = pool.ioErrors ?? {};
+  const clear = (): Promise<null> => work('POST', at(pool.system, 'pools', pool.uuid, 'clear-errors'), undefined, { current: false });
+  const dialog = (onClose: Closing['onClose']) => (
+    <Dialog title={t.changes.of(t.diskErrors.clear, pool.name)} action={t.diskErrors.clear} onClose={onClose} onDo={clear}>
+      <p>{t.diskErrors.counts(reads, writes, flushes)}</p>
+      <p>{t.diskErrors.about}</p>
+    </Dialog>
+  );
+  return reads + writes + flushes > 0 && <Opener label={t.diskErrors.clear} dialog={dialog} />;
+}
+
 function ScrubDialog({ pool, onClose }: Closing & { pool: Located<Pool> }) {
   const { t } = useMessages();
   const isAdministrator = useSession().may('administrator');

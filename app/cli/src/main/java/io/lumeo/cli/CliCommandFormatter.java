@@ -49,6 +49,8 @@ public final class CliCommandFormatter implements RemedyCommandFormatter {
       case CLEAR_NEEDS_CHECK -> "pool check --clear-needs-check";
       case DUMP_POOL -> "pool dump";
       case REPAIR_POOL -> "pool repair";
+      case CLEAR_POOL_ERRORS -> "pool clear-errors {name}";
+      case MOVE_POOL -> "pool move {directory}";
       case SCRUB_POOL -> "pool scrub {name}";
       case REPAIR_POOL_DATA -> "pool scrub {name} --repair";
       case RESTORE_POOL -> "pool restore";

@@ -47,6 +47,12 @@ class ConsoleInteraction implements UserInteraction {
   }
 
   @Override
+  public void disclose(String line) {
+    session.console().err().println("lumeo: " + line);
+    session.console().err().flush();
+  }
+
+  @Override
   public StopSignal stop() {
     return session.stop();
   }

@@ -49,6 +49,8 @@ class PoolConfirmationTest {
   private static final Map<String, String> DRY =
       Map.ofEntries(
           Map.entry("clone", "s c"),
+          Map.entry("pool clear-errors", ""),
+          Map.entry("pool move", "%s-moved"),
           Map.entry("pool create", "--data-size 64M"),
           Map.entry("pool extend", "--data-size +64M --meta-size 32M"),
           Map.entry("pool message", "delete 0"),
@@ -101,27 +103,18 @@ class PoolConfirmationTest {
 
   /// Commands that fail for another reason when the pool is offline, or find nothing to change.
   private static final Map<String, Integer> OBJECTING =
-      Map.of(
-          "volume change-key",
-          4,
-          "pool create",
-          11,
-          "pool scrub",
-          0,
-          "volume mount",
-          15,
-          "volume umount",
-          3,
-          "volume revoke",
-          3,
-          "volume attach",
-          15,
-          "volume detach",
-          3,
-          "snapshot mount",
-          15,
-          "snapshot umount",
-          3);
+      Map.ofEntries(
+          Map.entry("volume change-key", 4),
+          Map.entry("pool create", 11),
+          Map.entry("pool scrub", 0),
+          Map.entry("pool clear-errors", 0),
+          Map.entry("volume mount", 15),
+          Map.entry("volume umount", 3),
+          Map.entry("volume revoke", 3),
+          Map.entry("volume attach", 15),
+          Map.entry("volume detach", 3),
+          Map.entry("snapshot mount", 15),
+          Map.entry("snapshot umount", 3));
 
   @TempDir Path scratch;
 
@@ -237,7 +230,7 @@ class PoolConfirmationTest {
 
     DRY.forEach((command, arguments) -> {
       var line = command + " " + arguments.formatted(directory) + " --dry-run";
-      var outcome = lumeo.run(line.split(" ", -1));
+      var outcome = lumeo.run(line.split(" +", -1));
       int expected = OBJECTING.getOrDefault(command, ExitCode.WOULD_CHANGE.code());
       assertThat(outcome.exitCode()).as(line + ": " + outcome).isEqualTo(expected);
       assertThat(outcome.out().startsWith("would "))

@@ -1,18 +1,13 @@
 package io.lumeo.server;
 
 import io.lumeo.agent.process.SystemdWatchdogKeepalive;
+import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
-import io.lumeo.cli.BuildVersion;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.pools.PoolHandle;
-import io.lumeo.rest.RestServer;
-import io.lumeo.rest.operations.RestEndpointRegistry;
-import io.lumeo.service.client.NetworkNamespace;
-import io.lumeo.service.client.OwnerAccessToken;
-import io.lumeo.service.client.RunningServerInfo;
-import io.lumeo.service.client.ServedPoolMarker;
-import io.lumeo.service.config.PoolConfigFiles;
-import io.lumeo.service.server.StorageSystemRegistry;
+import io.lumeo.service.pool.PoolDirectoryMove;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.thin.volume.PoolFiles;
 import java.io.Closeable;
 import java.io.IOException;
@@ -23,11 +18,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /// The server process: it serves the API and the console over HTTP, and optionally a pool over NBD.
 ///
@@ -40,43 +33,25 @@ public final class LumeoServer implements AutoCloseable {
 
   private static final Logger LOG = System.getLogger(LumeoServer.class.getName());
 
-  private final Path directory;
   private final Optional<ServedPool> pool;
-  private final Optional<ServerAgentRuntime> operations;
-  private final RestServer rest;
-  private final RunningServerInfo self;
+  private final ServerAgentRuntime.Factory factory;
+  private final AtomicBoolean isMoving = new AtomicBoolean();
+  private volatile ManagementServer management;
 
-  /// Present if management was requested but could not start because a disk is full.
-  private final Optional<DiskFullChangeRejector> full;
+  // Guarded by this.
+  private boolean isManagementOpen = true;
+  private boolean isClosed;
 
-  private final List<String> warnings = new ArrayList<>();
-  private volatile Optional<SystemdWatchdogKeepalive> standby = Optional.empty();
-
-  /// Takes ownership of the open resources; the caller closes them if this fails.
+  /// Takes ownership of the pool; the caller closes it if this fails.
   private LumeoServer(
       Path directory,
       InetSocketAddress address,
       Optional<ServedPool> pool,
-      Optional<ServerAgentRuntime> operations,
-      Optional<DiskFullChangeRejector> full)
+      ServerAgentRuntime.Factory factory)
       throws IOException {
-    this.directory = directory;
     this.pool = pool;
-    this.operations = operations;
-    this.full = full;
-    full.map(DiskFullChangeRejector::warning)
-        .or(() -> operations.flatMap(ServerAgentRuntime::warning))
-        .ifPresent(warnings::add);
-    var instance = UUID.randomUUID().toString();
-    this.rest = startRest(address, instance);
-    this.self = describe(instance);
-    try {
-      announce();
-      writeServedMarker();
-    } catch (IOException | RuntimeException e) {
-      rest.close();
-      throw e;
-    }
+    this.factory = factory;
+    management = ManagementServer.start(directory, address, pool, factory, this::move);
   }
 
   /// Opens or creates the pool and serves it, without a management runtime.
@@ -91,7 +66,7 @@ public final class LumeoServer implements AutoCloseable {
       throws IOException {
     var pool = ServedPool.open(options);
     try {
-      return start(options.directory(), options.rest(), Optional.of(pool), factory);
+      return new LumeoServer(options.directory(), options.rest(), Optional.of(pool), factory);
     } catch (IOException | RuntimeException e) {
       close(pool, e);
       throw e;
@@ -109,33 +84,7 @@ public final class LumeoServer implements AutoCloseable {
     Files.createDirectories(
         directory,
         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-    return start(directory, rest, Optional.empty(), factory);
-  }
-
-  private static LumeoServer start(
-      Path directory,
-      InetSocketAddress rest,
-      Optional<ServedPool> pool,
-      ServerAgentRuntime.Factory factory)
-      throws IOException {
-    Optional<ServerAgentRuntime> operations;
-    try {
-      operations = factory.open(pool);
-    } catch (StorageException.OutOfSpace e) {
-      if (pool.isEmpty()) {
-        throw e;
-      }
-      var full = new DiskFullChangeRejector(String.valueOf(e.getMessage()));
-      return new LumeoServer(directory, rest, pool, Optional.empty(), Optional.of(full));
-    }
-    try {
-      return new LumeoServer(directory, rest, pool, operations, Optional.empty());
-    } catch (IOException | RuntimeException e) {
-      if (operations.isPresent()) {
-        close(operations.get(), e);
-      }
-      throw e;
-    }
+    return new LumeoServer(directory, rest, Optional.empty(), factory);
   }
 
   /// Closes the resources of an aborted startup; failures to close are reported too.
@@ -147,115 +96,24 @@ public final class LumeoServer implements AutoCloseable {
     }
   }
 
-  private RestServer startRest(InetSocketAddress address, String instance) throws IOException {
-    var http = RestServer.builder(address, token(), instance, BuildVersion.current());
-    pool.ifPresent(served -> http.pool(served.volumes()));
-    // A configuration that does not name the pool may call another system 'local'.
-    var name = operations.isPresent() ? "served" : "local";
-    var own = pool.map(served -> ServerAgentRuntime.unconfigured(name, directory, served));
-    var state = directory.resolve(PoolConfigFiles.STATE);
-    var systems =
-        operations.isPresent()
-            ? operations.get().attach(http, own, state)
-            : new StorageSystemRegistry(Optional.empty(), own, state);
-    http.resources(RestEndpointRegistry.ofStorage(systems, pool.map(ServedPool::volumes)));
-    full.ifPresent(http::auditor);
-    return http.start();
-  }
-
-  private OwnerAccessToken token() throws IOException {
-    try {
-      return OwnerAccessToken.readOrCreate(directory);
-    } catch (IOException e) {
-      if (!DiskFullChangeRejector.isCauseOf(e)) {
-        throw e;
-      }
-      warnings.add("the owner cannot use the API: no space for a token file in " + directory);
-      return OwnerAccessToken.ephemeral(directory);
-    }
-  }
-
-  /// Lets commands find this server. NBD clients do not need that.
-  private void announce() throws IOException {
-    try {
-      self.write(directory);
-    } catch (IOException e) {
-      if (!DiskFullChangeRejector.isCauseOf(e)) {
-        throw e;
-      }
-      warnings.add(
-          "CLI commands will not find this server: no space for server.json in %s"
-              .formatted(directory));
-    }
-  }
-
-  private RunningServerInfo describe(String instance) {
-    var tcp = nbdAddress();
-    return new RunningServerInfo(
-        instance,
-        ProcessHandle.current().pid(),
-        restAddress().getAddress().getHostAddress(),
-        restAddress().getPort(),
-        nbdSocket().map(Path::toString).orElse(null),
-        tcp.map(address ->
-                pool.flatMap(ServedPool::nbdName).orElse(address.getAddress().getHostAddress()))
-            .orElse(null),
-        tcp.map(InetSocketAddress::getPort).orElse(null),
-        BuildVersion.current(),
-        Instant.now(),
-        NetworkNamespace.CURRENT);
-  }
-
-  private Optional<PoolFiles> filesElsewhere() {
-    return pool.map(ServedPool::files).filter(files -> !files.equals(PoolFiles.in(directory)));
-  }
-
-  /// A missing marker only makes errors less helpful for commands that name the pool by its files,
-  /// so serving continues.
-  private void writeServedMarker() {
-    var files = filesElsewhere();
-    if (files.isEmpty()) {
-      return;
-    }
-    try {
-      ServedPoolMarker.write(files.get(), directory, self);
-    } catch (IOException e) {
-      LOG.log(
-          Level.WARNING,
-          "cannot write the marker file that identifies this server next to the pool files: {0}",
-          e.toString());
-    }
-  }
-
-  private void removeServedMarker() throws IOException {
-    var files = filesElsewhere();
-    if (files.isPresent()) {
-      ServedPoolMarker.remove(files.get());
-    }
-  }
-
   /// Starts operations, if configured. Waiting for the listeners does not include this.
   public void startManagement() {
-    operations.ifPresent(ServerAgentRuntime::start);
-    if (operations.isEmpty()) {
-      var status = full.map(DiskFullChangeRejector::warning).orElse("serving without an agent");
-      standby = Optional.of(SystemdWatchdogKeepalive.start(status));
-    }
+    management.startManagement();
   }
 
   /// Start-up warnings, one line each.
   public List<String> warnings() {
-    return List.copyOf(warnings);
+    return management.warnings();
   }
 
   /// The owner's one-time sign-in link, valid for ten minutes, if there is no other account yet.
   public Optional<String> initialLoginLink() {
-    return operations.flatMap(ServerAgentRuntime::initialLoginLink);
+    return management.initialLoginLink();
   }
 
   /// The TLS address for remote clients, if enabled.
   Optional<InetSocketAddress> remoteAddress() {
-    return rest.tlsAddress();
+    return management.remoteAddress();
   }
 
   /// A volume's URI on the Unix socket, if enabled.
@@ -298,26 +156,101 @@ public final class LumeoServer implements AutoCloseable {
   }
 
   List<ApiRoute> routes() {
-    return rest.routes();
+    return management.routes();
   }
 
   /// The REST listen address.
   public InetSocketAddress restAddress() {
-    return rest.address();
+    return management.restAddress();
   }
 
   /// Finishes running operations, commits, and closes the pool. Every component is closed even if
   /// an earlier one fails.
   @Override
-  public void close() throws IOException {
-    try (var _ = operations.orElse(null);
-        var _ = pool.orElse(null);
-        var _ = (Closeable) this::removeServedMarker;
-        var _ = (Closeable) () -> self.remove(directory)) {
-      standby.ifPresent(SystemdWatchdogKeepalive::close);
-      pool.ifPresent(ServedPool::failWaitingWrites);
-      rest.close();
-      operations.ifPresent(ServerAgentRuntime::stop);
+  public synchronized void close() throws IOException {
+    isClosed = true;
+    pool.ifPresent(ServedPool::failWaitingWrites);
+    Closeable served = pool.isPresent() ? pool.get() : () -> {};
+    if (isManagementOpen) {
+      management.close(served, false);
+    } else {
+      served.close();
+    }
+  }
+
+  /// See [ServedPoolMover]. The switch has its own thread, because it waits for this request.
+  private PoolDirectoryMove.CopiedPool move(
+      PoolDirectoryMove.PoolMoveRequest request, ProgressMonitor progress)
+      throws StorageSystemException, IOException {
+    if (!isMoving.compareAndSet(false, true)) {
+      throw new StorageException.Busy(
+          "the pool is already being moved; wait for that move, or cancel it");
+    }
+    PoolDirectoryMove move = null;
+    try {
+      var begun = pool.orElseThrow().beginMove(Path.of(request.directory()));
+      move = begun;
+      var copied = begun.copy(request.readBytesPerSecond(), progress);
+      Thread.ofPlatform().name("pool move").start(() -> switchTo(begun));
+      return copied;
+    } catch (StorageSystemException | IOException | RuntimeException e) {
+      if (move != null) {
+        close(move, e);
+      }
+      isMoving.set(false);
+      throw e;
+    }
+  }
+
+  private synchronized void switchTo(PoolDirectoryMove move) {
+    var address = restAddress();
+    var source = pool.orElseThrow().directory();
+    try (move;
+        var _ = SystemdWatchdogKeepalive.start("moving the pool")) {
+      if (isClosed) {
+        return;
+      }
+      stopManagement();
+      move.copyFiles();
+      pool.orElseThrow().commit(move);
+      var log = ServerLogFile.current();
+      if (log.isPresent()) {
+        log.get().moveTo(move.target());
+      }
+      LOG.log(Level.INFO, "the pool has moved to {0}", move.target());
+    } catch (IOException | RuntimeException e) {
+      LOG.log(Level.ERROR, "the move to %s failed".formatted(move.target()), e);
+    }
+    isMoving.set(false);
+    if (!isClosed) {
+      restartManagement(address, source, move.target());
+    }
+  }
+
+  private void stopManagement() {
+    isManagementOpen = false;
+    try {
+      management.close(() -> {}, true);
+    } catch (IOException e) {
+      LOG.log(Level.WARNING, "cannot clean up the old directory: {0}", e.getMessage());
+    }
+  }
+
+  private void restartManagement(InetSocketAddress address, Path source, Path target) {
+    try {
+      management =
+          ManagementServer.start(
+              pool.orElseThrow().directory(), address, pool, factory, this::move);
+      isManagementOpen = true;
+      management.startManagement();
+      management.recordMove(
+          pool.orElseThrow().directory().equals(target) ? AuditResult.DONE : AuditResult.FAILED,
+          "move the pool from %s to %s".formatted(source, target));
+    } catch (IOException | RuntimeException e) {
+      LOG.log(
+          Level.ERROR,
+          "the volumes are served, but the API and the agent did not start; restart the server",
+          e);
     }
   }
 }

@@ -15,6 +15,7 @@ import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolTagUpdater;
 import io.lumeo.server.cluster.ChangedBlocksMetadataContext;
 import io.lumeo.service.client.ReconnectingClientMarker;
+import io.lumeo.service.pool.PoolDirectoryMove;
 import io.lumeo.storage.naming.IoLimitTags;
 import io.lumeo.storage.naming.RemoteAttachmentTags;
 import io.lumeo.storage.naming.VolumeGrant;
@@ -254,6 +255,12 @@ public final class PoolNbdExports implements NbdExportProvider {
   /// Keeps the markers of the clients that are disconnected from now on: they wait for a restart.
   synchronized void beginStop() {
     stopping = true;
+  }
+
+  /// Commits a move, while no client gets or loses its marker.
+  synchronized void commit(PoolDirectoryMove move) throws IOException {
+    move.commit();
+    markers.replaceAll((_, marker) -> new ReconnectingClientMarker(move.target(), marker.volume()));
   }
 
   /// Applies `change` while the volume has no clients and accepts none.

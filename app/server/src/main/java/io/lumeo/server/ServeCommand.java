@@ -55,9 +55,12 @@ final class ServeCommand implements Callable<Integer> {
     var file = ConfigurationFile.of(configuration, environment);
     var read = file.read();
     ServerAgentRuntime.Factory operations =
-        pool ->
-            Optional.of(
-                ServerAgentRuntime.open(file.path(), read, environment, pool).allowRemoteAccess());
+        pool -> {
+          var path = pool.map(served -> served.currentPathOf(file.path())).orElse(file.path());
+          return Optional.of(
+              ServerAgentRuntime.open(path, new ConfigurationFile(path).read(), environment, pool)
+                  .allowRemoteAccess());
+        };
     try (var server = start(read.server(), read.state(), operations);
         var _ = AttachmentRecoveryJob.start();
         var _ = HeapTrimmer.start(LumeoServer.HEAP_CHECK_INTERVAL)) {

@@ -17,6 +17,7 @@ import io.lumeo.pools.NbdExportView;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolLockWaiter;
 import io.lumeo.service.client.RunningServerInfo;
+import io.lumeo.service.pool.PoolDirectoryMove;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.thin.PoolEvent;
 import io.lumeo.thin.PoolMode;
@@ -33,21 +34,32 @@ import java.net.InetSocketAddress;
 import java.net.URLEncoder;
 import java.net.UnixDomainSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /// A pool that this process serves over NBD, on a Unix socket, TCP or both.
 public final class ServedPool implements Closeable {
   private static final Logger LOG = System.getLogger(ServedPool.class.getName());
 
-  private final ServerOptions options;
+  private volatile ServerOptions options;
+
+  /// A configuration names the old directory until the command that moves the pool has updated it.
+  private final Set<Path> formerDirectories = ConcurrentHashMap.newKeySet();
+
+  private volatile boolean hasOutdatedCopy;
+  private @Nullable NbdServerCredentials tls;
+
   private final ThinVolumeManager volumes;
   private final boolean isNew;
   private final PoolNbdExports exports;
@@ -128,11 +140,11 @@ public final class ServedPool implements Closeable {
     }
     if (options.nbd().address() != null) {
       var directory = NbdServerDirectory.in(options.directory());
-      var tls =
+      tls =
           new NbdServerCredentials(
               directory,
               options.nbd().names(),
-              directory::issueServerCertificate,
+              request -> NbdServerDirectory.in(options.directory()).issueServerCertificate(request),
               InstantSource.system());
       if (options.nbd().isRemote()) {
         tls.refresh();
@@ -327,11 +339,51 @@ public final class ServedPool implements Closeable {
   /// Whether it is the pool that belongs to a directory: its files are there, or it is served from
   /// there.
   boolean isServedFrom(Path directory) {
-    return options.directory().toAbsolutePath().normalize().equals(directory.normalize());
+    return directory().equals(directory.normalize())
+        || (formerDirectories.contains(directory.normalize())
+            && (hasOutdatedCopy || Files.notExists(PoolFiles.in(directory).metadata())));
   }
 
   PoolFiles files() {
     return options.files();
+  }
+
+  /// The absolute directory that it is served from.
+  Path directory() {
+    return options.directory().toAbsolutePath().normalize();
+  }
+
+  /// The path of a file that may have moved with the pool.
+  Path currentPathOf(Path file) {
+    var path = file.toAbsolutePath().normalize();
+    return formerDirectories.stream()
+        .filter(path::startsWith)
+        .findAny()
+        .map(former -> directory().resolve(former.relativize(path)))
+        .orElse(file);
+  }
+
+  PoolDirectoryMove beginMove(Path target) throws IOException {
+    var _ = options.movedTo(target);
+    return new PoolDirectoryMove(volumes, options.directory(), target);
+  }
+
+  /// Serves the pool from its new directory. Clients stay connected.
+  void commit(PoolDirectoryMove move) throws IOException {
+    var moved = options.movedTo(move.target());
+    var old = options.nbd().socket();
+    exports.commit(move);
+    formerDirectories.add(directory());
+    hasOutdatedCopy = Files.exists(options.files().metadata());
+    options = moved;
+    if (tls != null) {
+      tls.moveTo(NbdServerDirectory.in(move.target()));
+    }
+    var socket = moved.nbd().socket();
+    if (old != null && socket != null && socket.startsWith(move.target())) {
+      nbd.moveSocket(UnixDomainSocketAddress.of(old), UnixDomainSocketAddress.of(socket));
+      PoolDirectoryMove.redirectSocket(old, socket);
+    }
   }
 
   /// The pool, as the commands and resources see it.

@@ -9,7 +9,9 @@ import io.lumeo.agent.AgentState;
 import io.lumeo.agent.EmbeddedAgent;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.MonitoringListener;
+import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.agent.monitoring.AgentMonitoring;
+import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.BuildVersion;
 import io.lumeo.configuration.Configuration;
@@ -291,6 +293,22 @@ public final class ServerAgentRuntime implements Closeable {
   /// Waits for running operations to finish.
   void stop() {
     agent.stop();
+  }
+
+  /// As [#stop], in a server that goes on.
+  void stopForRestart() {
+    agent.stopForRestart();
+  }
+
+  /// Audits a move afterwards, because the old disk may reject writes.
+  void recordMove(AuditResult result, String description) throws IOException {
+    agent
+        .state()
+        .recorder()
+        .recordEvent(
+            new AuditIntent(AccountService.OWNER, "local", "pool.move", "", List.of("pools/pool")),
+            result,
+            description);
   }
 
   /// Flushes the last minute of samples. A full disk does not fail the shutdown.

@@ -21,7 +21,7 @@ public final class ServerLogFile implements Closeable {
   private static final AtomicReference<Optional<ServerLogFile>> CURRENT =
       new AtomicReference<>(Optional.empty());
 
-  private final Path directory;
+  private Path directory;
   private OutputStream out = new ByteArrayOutputStream();
   private long sizeBytes;
 
@@ -57,6 +57,12 @@ public final class ServerLogFile implements Closeable {
     }
     out.write(lines);
     sizeBytes += lines.length;
+  }
+
+  /// Continues in another directory.
+  synchronized void moveTo(Path target) throws IOException {
+    directory = target;
+    open(false);
   }
 
   /// A stream and not a channel, which one interrupted thread would close for all.

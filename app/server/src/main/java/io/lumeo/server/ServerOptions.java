@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.pools.PoolFormatOptions;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.service.client.RunningServerInfo;
+import io.lumeo.service.mount.PoolReference;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
@@ -78,6 +79,27 @@ public record ServerOptions(
                   + " 512 bytes")
               .formatted(firstVolumeBytes));
     }
+  }
+
+  /// The options after a move of the pool. A socket in its directory moves with it.
+  ServerOptions movedTo(Path target) throws IOException {
+    var socket =
+        nbd.socket() == null
+            ? null
+            : PoolReference.relocate(
+                nbd.socket().toAbsolutePath().normalize(), directory.toRealPath(), target);
+    var moved =
+        new ServerOptions(
+            target,
+            PoolFiles.in(target),
+            format,
+            firstVolume,
+            firstVolumeBytes,
+            new NbdListeners(socket, nbd.address(), nbd.names()),
+            rest,
+            isConfigured);
+    moved.check();
+    return moved;
   }
 
   private static void requireFits(String socket) throws StorageException {

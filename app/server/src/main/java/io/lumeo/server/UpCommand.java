@@ -121,7 +121,7 @@ final class UpCommand implements Callable<Integer> {
     if (format.isReadOnly()) {
       return Optional.empty();
     }
-    var own = new PoolDirectoryConfig(directory);
+    var own = new PoolDirectoryConfig(pool.orElseThrow().directory());
     try {
       return Optional.of(ServerAgentRuntime.open(own.file(), own.read(), environment, pool));
     } catch (StorageException.OutOfSpace full) {

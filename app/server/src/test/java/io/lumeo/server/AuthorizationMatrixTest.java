@@ -102,8 +102,8 @@ class AuthorizationMatrixTest {
     var main = Json.writeString(Files.readString(directory.resolve("lumeo.yaml")));
     server.own("PUT", "/api/v1/configuration", "{\"text\": %s}".formatted(main));
 
-    assertThat(server.ask("PATCH", policies + "/vol0", hourly.formatted(""), operator).status())
-        .isEqualTo(403);
+    var redirect = "{\"volumes\": [\"vol*\"]}";
+    assertThat(server.ask("PATCH", policies + "/vol0", redirect, operator).status()).isEqualTo(403);
     assertThat(server.ask("PATCH", policies + "/vol0", pause, operator).body())
         .containsPattern("\"enabled\": ?false");
   }

@@ -5,6 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.common.json.Json;
 import io.lumeo.testing.Slow;
+import io.lumeo.thin.PoolProgressMonitor;
+import io.lumeo.thin.volume.ThinVolume;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -210,5 +212,66 @@ class BackupApiTest {
       fields.put(namesAndValues[i], namesAndValues[i + 1]);
     }
     return Json.writeString(fields);
+  }
+
+  @Test
+  void anOperatorCannotPutExistingBackupsUnderANewRetention() throws Exception {
+    var operator = bearer("operator", "");
+    var policy =
+        "{\"id\": \"kept\", \"volumes\": [\"local:vol0\"], \"schedule\": \"@weekly\", \"backups\": [\"vault\"]}";
+    var kept = "/api/v1/policies/kept";
+    assertThat(server.ask("POST", "/api/v1/policies", policy, "Authorization", operator).status())
+        .isEqualTo(201);
+    server.create("POST", kept + "/run", "");
+    await().until(() -> server.own("GET", VAULT + "/backups", "").body().contains("kept.to.vault"));
+
+    assertThat(
+            server
+                .ask("PATCH", kept, json("title", "harmless"), "Authorization", operator)
+                .status())
+        .isEqualTo(200);
+    // Days and weeks would begin elsewhere.
+    assertThat(
+            server
+                .ask("PATCH", kept, json("zone", "Asia/Tokyo"), "Authorization", operator)
+                .status())
+        .isEqualTo(403);
+    server.ask("DELETE", kept, "", "Authorization", operator);
+    var pool = server.pool();
+    for (var snapshot : pool.list().stream().filter(ThinVolume::isSnapshot).toList()) {
+      pool.delete(snapshot.name(), PoolProgressMonitor.NONE); // they reserve the policy's name
+    }
+    var again = server.ask("POST", "/api/v1/policies", policy, "Authorization", operator);
+    assertThat(again.body())
+        .contains("only an administrator can change the retention of 1 existing backup");
+  }
+
+  @Test
+  void anOperatorCannotRollACloneBackToItsSiblingsSnapshot() throws Exception {
+    var volumes = "/api/v1/systems/local/volumes";
+    for (var name : List.of("mine", "theirs")) {
+      server.create("POST", volumes, json("name", name, "origin", "vol0"));
+      server.create(
+          "POST", "/api/v1/systems/local/snapshots", json("name", name + "-1", "origin", name));
+    }
+    var operator = bearer("operator", "");
+    var rollback = volumes + "/mine/rollback";
+
+    assertThat(
+            server
+                .ask(
+                    "POST",
+                    rollback,
+                    json("snapshot", "theirs@theirs-1"),
+                    "Authorization",
+                    operator)
+                .status())
+        .isEqualTo(403);
+    assertThat(
+            server
+                .ask("POST", rollback, json("snapshot", "mine-1"), "Authorization", operator)
+                .status())
+        .isEqualTo(200);
+    server.create("POST", volumes + "/theirs/rollback", json("snapshot", "mine@mine-1"));
   }
 }

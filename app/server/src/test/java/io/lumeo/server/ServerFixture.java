@@ -12,6 +12,7 @@ import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.FakeOidcProvider;
 import io.lumeo.testing.TestTimeouts;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.net.InetAddress;
@@ -89,6 +90,10 @@ final class ServerFixture implements AutoCloseable {
 
   List<ApiRoute> routes() {
     return server.routes();
+  }
+
+  ThinVolumeManager pool() {
+    return server.volumes().volumes();
   }
 
   /// Returns the server's OpenAPI document.

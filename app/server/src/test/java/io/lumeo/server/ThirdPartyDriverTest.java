@@ -241,6 +241,7 @@ class ThirdPartyDriverTest {
     var policy = "{\"id\": \"%s\", \"volumes\": [\"rack:upper/%s\"], \"schedule\": \"@yearly\"}";
     api.ask("POST", "/policies", policy.formatted("exact", "books"));
     api.ask("POST", "/policies", policy.formatted("pattern", "b*"));
+    api.ask("POST", "/policies", policy.formatted("prefix", "bo*"));
 
     var books = RACK + "/volumes/books";
     var name = "{\"name\": \"bills\"}";
@@ -249,12 +250,13 @@ class ThirdPartyDriverTest {
 
     assertThat(api.ask("PATCH", books + "?dryRun=true", name, "Authorization", bearer).toString())
         .as("for a token that may not see policies")
-        .doesNotContain("exact");
+        .doesNotContain("prefix");
     for (var query : List.of("?dryRun=true", "")) {
       assertThat(api.ask("PATCH", books + query, name).toString())
-          .contains("policy 'exact' selects volumes by name and will not snapshot 'bills'")
-          .doesNotContain("pattern");
+          .contains("policy 'prefix' selects volumes by name and will not snapshot 'bills'")
+          .doesNotContain("pattern", "exact");
     }
+    assertThat(api.ask("GET", "/policies/exact", "").toString()).contains("bills");
   }
 
   @Test

@@ -279,7 +279,10 @@ public final class FileDevice implements BlockDevice {
     long start = alignDown(offset);
     long end = offset + target.byteSize();
     try (var arena = Arena.ofConfined()) {
-      var aligned = arena.allocate(alignUp(end) - start, DEVICE_ALIGNMENT_BYTES);
+      boolean isAligned =
+          target.isNative() && (target.address() | offset | end) % DEVICE_ALIGNMENT_BYTES == 0;
+      var aligned =
+          isAligned ? target : arena.allocate(alignUp(end) - start, DEVICE_ALIGNMENT_BYTES);
       long count = descriptor.readDirect(aligned, start);
       if (count == -Errno.EINVAL) {
         read(offset, target);
@@ -287,7 +290,7 @@ public final class FileDevice implements BlockDevice {
         throw failure("read", offset, target.byteSize(), count);
       } else if (start + count < end) {
         throw unexpectedEof(start + count);
-      } else {
+      } else if (!isAligned) {
         target.copyFrom(aligned.asSlice(offset - start, target.byteSize()));
       }
     }

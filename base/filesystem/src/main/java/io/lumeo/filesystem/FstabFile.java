@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -82,34 +83,43 @@ public record FstabFile(Path file, String type) {
     requireAvailable(target);
     update(
         entry -> entry.source().equals(source) || entry.target().equals(target),
-        List.of(new Entry(source, target, type, options).line()));
+        List.of(new Entry(source, target, type, options).line()),
+        false);
+  }
+
+  /// Replaces an entry where it is, because nested mounts depend on the order.
+  ///
+  /// @throws IOException if the file cannot be replaced; it is then unchanged
+  public void replace(Entry old, Entry replacement) throws IOException {
+    update(old::equals, List.of(replacement.line()), true);
   }
 
   /// Removes the entries of this type for a mount point.
   ///
   /// @throws IOException if the file cannot be replaced; it is then unchanged
   public void remove(String target) throws IOException {
-    update(entry -> entry.target().equals(target), List.of());
+    update(entry -> entry.target().equals(target), List.of(), false);
   }
 
   /// Replaces the file atomically and durably: a machine with half an fstab does not boot.
-  private void update(Predicate<Entry> removed, List<String> added) throws IOException {
+  private void update(Predicate<Entry> removed, List<String> added, boolean isInPlace)
+      throws IOException {
     var real = Files.exists(file) ? file.toRealPath() : file;
     var name = String.valueOf(real.getFileName());
     try (var directory = TrustedDirectory.openParentOf(real);
         var lock = directory.openLock("." + name + ".lock");
         var _ = lock.lock()) {
-      var kept =
-          lines().stream()
-              .filter(line ->
-                  Entry.parse(line)
-                      .filter(entry -> entry.type().equals(type))
-                      .filter(removed)
-                      .isEmpty());
-      var text =
-          Stream.concat(kept, added.stream())
-              .map(line -> line + "\n")
-              .collect(Collectors.joining());
+      var lines = new ArrayList<>(lines());
+      Predicate<String> isRemoved =
+          line ->
+              Entry.parse(line)
+                  .filter(entry -> entry.type().equals(type))
+                  .filter(removed)
+                  .isPresent();
+      int first = (int) lines.stream().takeWhile(isRemoved.negate()).count();
+      lines.removeIf(isRemoved);
+      lines.addAll(isInPlace ? first : lines.size(), added);
+      var text = lines.stream().map(line -> line + "\n").collect(Collectors.joining());
       var mode =
           Files.exists(real)
               ? Files.getPosixFilePermissions(real)

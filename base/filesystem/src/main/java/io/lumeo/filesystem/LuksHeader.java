@@ -11,7 +11,10 @@ import java.lang.foreign.StructLayout;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// The start of a LUKS1 volume, from the "LUKS1 On-Disk Format Specification".
@@ -38,6 +41,18 @@ public record LuksHeader(int sizeBytes, @Nullable UUID uuid) {
           ValueLayout.JAVA_INT.withName("payload-offset"),
           MemoryLayout.paddingLayout(60),
           MemoryLayout.sequenceLayout(40, ValueLayout.JAVA_BYTE).withName("uuid"));
+
+  private static final int KEY_SLOTS = 8;
+  private static final int KEY_ENABLED = 0x00ac71f3;
+  private static final int SALT_BYTES = 32;
+
+  /// The key slots follow [#LAYOUT].
+  private static final StructLayout KEY_SLOT =
+      MemoryLayout.structLayout(
+          ValueLayout.JAVA_INT.withName("active"),
+          MemoryLayout.paddingLayout(4),
+          MemoryLayout.sequenceLayout(SALT_BYTES, ValueLayout.JAVA_BYTE).withName("salt"),
+          MemoryLayout.paddingLayout(8));
 
   /// The first sector of an encrypted volume that has no key yet. Other programs recognize it as
   /// LUKS, and cannot open it.
@@ -74,6 +89,22 @@ public record LuksHeader(int sizeBytes, @Nullable UUID uuid) {
             && uuid.matches("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}")
         ? Optional.of(new LuksHeader((int) bytes, UUID.fromString(uuid)))
         : Optional.empty();
+  }
+
+  /// Identifies the keys of a header by the salts of its active key slots. Adding a key draws a new
+  /// salt, so two headers of one volume have a key in common if they have a salt in common.
+  ///
+  /// @param start at least the first [#DESCRIPTOR_BYTES]
+  public static Set<ByteBuffer> keySalts(ByteBuffer start) {
+    return IntStream.range(0, KEY_SLOTS)
+        .mapToObj(slot ->
+            start.slice(
+                start.position() + (int) (LAYOUT.byteSize() + slot * KEY_SLOT.byteSize()),
+                (int) KEY_SLOT.byteSize()))
+        .filter(
+            slot -> slot.getInt((int) KEY_SLOT.byteOffset(groupElement("active"))) == KEY_ENABLED)
+        .map(slot -> slot.slice((int) KEY_SLOT.byteOffset(groupElement("salt")), SALT_BYTES))
+        .collect(Collectors.toSet());
   }
 
   private static int offset(String field) {

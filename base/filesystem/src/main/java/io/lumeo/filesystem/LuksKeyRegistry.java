@@ -46,10 +46,17 @@ public record LuksKeyRegistry(Path root) {
   ///
   /// @throws IOException if the registry cannot be read
   public List<Path> find(LuksHeader header) throws IOException {
+    return findAll(header).stream().filter(key -> key.toFile().length() > 0).toList();
+  }
+
+  /// As [#find], including the files that no longer exist.
+  ///
+  /// @throws IOException if the registry is unreadable
+  public List<Path> findAll(LuksHeader header) throws IOException {
     var keys = new ArrayList<Path>();
     if (Files.isDirectory(directory(header))) {
       try (var links = Files.list(directory(header))) {
-        for (var link : links.filter(it -> it.toFile().length() > 0).sorted().toList()) {
+        for (var link : links.sorted().toList()) {
           keys.add(Files.readSymbolicLink(link));
         }
       }

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 public enum ProblemCode {
   // Alerts on a host, its pools and its volumes.
   POOL_FAILED(CRITICAL),
+  POOL_IO_ERRORS(CRITICAL),
   POOL_READ_ONLY(CRITICAL),
   POOL_OUT_OF_SPACE(CRITICAL),
   POOL_NEEDS_CHECK(CRITICAL),
@@ -148,6 +149,11 @@ public enum ProblemCode {
   AUDIT_LOG_BROKEN(CRITICAL),
   CHANNEL_FAILING(WARNING),
 
+  // Only the doctor finds these, because it opens the repositories.
+  BACKUP_INSIDE_POOL(Category.DOCTOR, CRITICAL, null),
+  BACKUP_DISK_FULL(Category.DOCTOR, WARNING, null),
+  BACKUP_NEEDS_OLD_KEY(Category.DOCTOR, WARNING, null),
+
   // Cluster status, each with the alert that it raises.
   QUORUM_LOST(CRITICAL, NO_QUORUM),
   ROLLBACK_DETECTED(CRITICAL, MASTERS_ROLLED_BACK),
@@ -225,6 +231,8 @@ public enum ProblemCode {
   public enum Category {
     /// A condition with an alert rule; reported by the doctor and the agent.
     ALERT,
+    /// A condition that only the doctor reports.
+    DOCTOR,
     /// A condition that the masters report in a cluster's status.
     CLUSTER_STATUS,
     /// The failure of a request.

@@ -29,6 +29,8 @@ public enum RemedyAction {
   REPAIR_POOL,
   SCRUB_POOL("name"),
   REPAIR_POOL_DATA("name"),
+  CLEAR_POOL_ERRORS("name"),
+  MOVE_POOL("directory"),
   RESTORE_POOL,
   EXTEND_POOL_DATA("name", "size"),
   EXTEND_POOL_METADATA("name", "size"),

@@ -45,6 +45,7 @@ class ProblemCodesPageTest {
           "Alerts\n\n| code | title | highest severity | meaning |\n| --- | --- | --- | --- |\n";
       case CLUSTER_STATUS ->
           "Cluster status\n\n| code | title | severity | alert |\n| --- | --- | --- | --- |\n";
+      case DOCTOR -> "Found only by the doctor\n\n| code | title |\n| --- | --- |\n";
       case ERROR -> "Errors\n\n| code | title |\n| --- | --- |\n";
       case EVENT -> "Events\n\n| code | title |\n| --- | --- |\n";
     };

@@ -405,7 +405,10 @@ public final class SimulatedHost implements CommandRunner {
             command.binary(),
             command.streams());
     var program = argv.getFirst();
-    boolean isOwn = program.startsWith("/") || argv.contains("cp") || argv.contains("test");
+    boolean isOwn =
+        program.startsWith("/")
+            || argv.stream().anyMatch(word -> word.contains("cp -aT"))
+            || argv.contains("test");
     if (!isOwn && !CommandAllowlist.allows(helped)) {
       throw new AssertionError("the helper does not run this, see Allowlist: " + helped);
     }

@@ -1,5 +1,7 @@
 package io.lumeo.pools;
 
+import io.lumeo.common.json.OmitIfNull;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.thin.AutoExtendConfig;
 import java.util.List;
@@ -33,7 +35,8 @@ public sealed interface PoolAction {
       String name,
       SortedSet<String> tags,
       @Nullable Long quotaBytes,
-      String plan)
+      String plan,
+      @OmitIfNull @Nullable String uuid)
       implements PoolAction {}
 
   /// Removes a volume that the plan created.
@@ -64,6 +67,11 @@ public sealed interface PoolAction {
       implements PoolAction {}
 
   record Trim(String uuid, String name) implements PoolAction {}
+
+  record ClearErrors() implements PoolAction {}
+
+  record ResolveDamage(String uuid, List<VolumeRange> ranges, boolean includesUnreadable)
+      implements PoolAction {}
 
   record ExtendData(long sizeBytes) implements PoolAction {}
 

@@ -49,7 +49,7 @@ final class PoolActionChecker {
       case ExtendMetadata a -> now.pool().status().metadataTotalBytes() >= a.sizeBytes();
       case Configure a -> PoolOptionsUpdater.isInEffect(a.options(), now.pool());
       case AutoExtend a -> a.config().equals(now.pool().options().autoExtension());
-      case Trim _, Message _ -> false;
+      case Trim _, Message _, PoolAction.ClearErrors _, PoolAction.ResolveDamage _ -> false;
     };
   }
 
@@ -82,7 +82,9 @@ final class PoolActionChecker {
           ExtendMetadata _,
           Configure _,
           AutoExtend _,
-          Message _ ->
+          Message _,
+          PoolAction.ClearErrors _,
+          PoolAction.ResolveDamage _ ->
           throw new AssertionError(action + " cannot be part of a multi-step plan");
     };
   }

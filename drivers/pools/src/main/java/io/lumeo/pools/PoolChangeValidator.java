@@ -94,8 +94,11 @@ final class PoolChangeValidator {
   /// A snapshot of the volume or of a relative. Any other would replace the content, not revert it.
   static void requireSnapshotOf(PoolState state, ThinVolume snapshot, ThinVolume volume)
       throws Refused {
-    if (!snapshot.isSnapshot()
-        || !VolumeLineage.of(state, volume).mayShareAncestor(VolumeLineage.of(state, snapshot))) {
+    // A restored backup is a snapshot of its volume, even if they share no block.
+    boolean isRelated =
+        state.uuid(volume).equals(state.origin(snapshot))
+            || VolumeLineage.of(state, volume).mayShareAncestor(VolumeLineage.of(state, snapshot));
+    if (!snapshot.isSnapshot() || !isRelated) {
       throw new Refused(
           "'%s' is not a snapshot of '%s'; clone it instead"
               .formatted(

@@ -6,7 +6,10 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.storage.BackingFile;
+import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.VolumeDamage;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.NbdExportNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.thin.AutoExtendConfig;
@@ -20,6 +23,7 @@ import java.io.InterruptedIOException;
 import java.math.BigInteger;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -166,6 +170,7 @@ public class PoolHandle implements Closeable {
     var extension = volumes.options().autoExtension();
     long maxDataBytes = extension == null ? 0 : extension.maximumBytes();
     long maxMetadataBytes = extension == null ? 0 : ThinVolumeManager.maxMetadataBytes();
+    var errors = volumes.damage().errors().counts();
     return new PoolSummary(
         file.endsWith(".meta") ? file.substring(0, file.lastIndexOf('.')) : file,
         volumes.uuid().toString(),
@@ -179,7 +184,29 @@ public class PoolHandle implements Closeable {
         volumes
             .metadataHostSpace()
             .map(disk -> backingFile(volumes.files().metadata(), disk, maxMetadataBytes))
-            .orElse(null));
+            .orElse(null),
+        new Pool.IoErrors(errors.reads(), errors.writes(), errors.flushes(), errors.last()));
+  }
+
+  List<VolumeDamage> damage(ThinVolume volume) {
+    var damage = new ArrayList<VolumeDamage>();
+    volume
+        .lostRanges()
+        .forEach(lost ->
+            damage.add(
+                new VolumeDamage(
+                    new VolumeRange(lost.begin(), lost.end() - lost.begin()),
+                    Long.toHexString(lost.source()))));
+    var unreadable = volumes.damage().unreadable(volume);
+    if (!unreadable.isEmpty()) {
+      VolumeRange.normalize(
+              unreadable.stream()
+                  .map(bad -> new VolumeRange(bad.offset(), bad.end() - bad.offset()))
+                  .toList(),
+              volume.sizeBytes())
+          .forEach(range -> damage.add(new VolumeDamage(range, null)));
+    }
+    return damage;
   }
 
   private static BackingFile backingFile(Path path, BlockDevice.HostSpace disk, long maximumBytes) {
@@ -237,7 +264,8 @@ public class PoolHandle implements Closeable {
                           one.name(), state.get(one.originUuid()).id(), one.tags()))
                   .toList());
       case PoolAction.Clone a ->
-          volumes.createClone(a.name(), state.get(a.originUuid()).id(), a.tags(), a.quotaBytes());
+          volumes.createClone(
+              a.name(), state.get(a.originUuid()).id(), a.tags(), a.quotaBytes(), a.uuid());
       case PoolAction.UndoCreate a ->
           delete(state.findCreatedBy(a.name(), a.plan()).orElseThrow(), progress);
       case PoolAction.Delete a -> delete(state.get(a.uuid()), progress);
@@ -261,6 +289,15 @@ public class PoolHandle implements Closeable {
                   a.options(), volumes.storedOptions(), volumes.status().dataBlockBytes()));
       case PoolAction.AutoExtend a ->
           volumes.setOptions(volumes.storedOptions().withAutoExtension(a.config()));
+      case PoolAction.ClearErrors _ -> volumes.damage().errors().clear();
+      case PoolAction.ResolveDamage a -> {
+        for (var range : a.ranges()) {
+          volumes
+              .damage()
+              .resolve(
+                  state.get(a.uuid()).id(), range.offset(), range.end(), a.includesUnreadable());
+        }
+      }
       case PoolAction.Message a -> volumes.message(a.text());
     }
     return 0;

@@ -10,6 +10,9 @@ import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.DamageMark;
+import io.lumeo.storage.content.VolumeDamage;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.PoolRemedies;
 import io.lumeo.storage.naming.NbdExportNameResolver;
@@ -17,13 +20,17 @@ import io.lumeo.storage.naming.SnapshotNamingRules;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.thin.AutoExtendConfig;
 import io.lumeo.thin.DiscardMode;
+import io.lumeo.thin.ThinDeviceId;
+import io.lumeo.thin.volume.ThinVolume;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -67,14 +74,32 @@ final class PoolInventoryMapper {
   /// Built for the first address.
   private @Nullable NbdExportNameResolver exportNames;
 
-  private PoolInventoryMapper(PoolState state) {
+  private final Map<ThinDeviceId, List<VolumeDamage>> damage = new HashMap<>();
+
+  /// Also has what a scrub has found.
+  private final Map<ThinDeviceId, List<VolumeRange>> damagedRanges = new HashMap<>();
+
+  private PoolInventoryMapper(PoolState state, Function<ThinVolume, List<VolumeDamage>> damageOf) {
+    for (var volume : state.volumes()) {
+      var found = damageOf.apply(volume);
+      if (!found.isEmpty()) {
+        damage.put(volume.id(), found);
+      }
+      var ranges =
+          VolumeRange.union(
+              DamageMark.ranges(DamageMark.in(volume.tags())), VolumeDamage.ranges(found));
+      if (!ranges.isEmpty()) {
+        damagedRanges.put(volume.id(), ranges);
+      }
+    }
     this.state = state;
     var ofPool = state.pool().health();
     this.health = ofPool.state() == HealthStatus.State.FAILED ? ofPool : HealthStatus.ok();
   }
 
-  static Inventory of(String system, PoolState state) {
-    var mapping = new PoolInventoryMapper(state);
+  static Inventory of(
+      String system, PoolState state, Function<ThinVolume, List<VolumeDamage>> damageOf) {
+    var mapping = new PoolInventoryMapper(state, damageOf);
     return new Inventory(
         system,
         state.takenAt(),
@@ -85,12 +110,14 @@ final class PoolInventoryMapper {
   }
 
   /// Returns the usage of the pool, followed by that of each volume.
-  static List<UsageSample> usage(PoolState state) {
-    var mapping = new PoolInventoryMapper(state);
+  static List<UsageSample> usage(
+      PoolState state, Function<ThinVolume, List<VolumeDamage>> damageOf) {
+    var mapping = new PoolInventoryMapper(state, damageOf);
     var samples = new ArrayList<UsageSample>();
     samples.add(UsageSample.of(mapping.pool()));
     for (var volume : state.volumes()) {
-      samples.add(new UsageSample(state.uuid(volume), mapping.data(volume), null, mapping.health));
+      samples.add(
+          new UsageSample(state.uuid(volume), mapping.data(volume), null, mapping.health(volume)));
     }
     return samples;
   }
@@ -108,13 +135,16 @@ final class PoolInventoryMapper {
         pool.sequence(),
         autoExtend(pool),
         new TreeSet<>(),
-        pool.health(),
+        pool.health().isOk() && !damagedRanges.isEmpty()
+            ? new HealthStatus(HealthStatus.State.WARNING, "the pool has damaged data")
+            : pool.health(),
         capabilities(),
         RaidLayout.LINEAR,
         options(pool),
         null,
         pool.dataFile(),
-        pool.metadataFile());
+        pool.metadataFile(),
+        pool.ioErrors());
   }
 
   private static Pool.Options options(PoolSummary pool) {
@@ -180,6 +210,7 @@ final class PoolInventoryMapper {
             StorageCapability.EXTERNAL_ORIGIN,
             StorageCapability.SCRUB,
             StorageCapability.REPAIR_DATA,
+            StorageCapability.RESTORE_UUID,
             StorageCapability.AUTO_EXTEND);
     if (state.pool().options().discard() != DiscardMode.IGNORE) {
       supported.add(StorageCapability.TRIM);
@@ -187,7 +218,7 @@ final class PoolInventoryMapper {
     return supported;
   }
 
-  private Volume volume(io.lumeo.thin.volume.ThinVolume volume) {
+  private Volume volume(ThinVolume volume) {
     var origin = state.origin(volume);
     return new Volume(
         state.uuid(volume),
@@ -204,7 +235,7 @@ final class PoolInventoryMapper {
         !state.clients(volume).isEmpty(),
         volume.isSnapshot(),
         null,
-        health,
+        health(volume),
         capabilities(volume, origin),
         RaidLayout.LINEAR,
         new Volume.Attributes(
@@ -213,12 +244,22 @@ final class PoolInventoryMapper {
             volume.externalOrigin(),
             null,
             null,
-            state.sequence(volume)));
+            state.sequence(volume),
+            null,
+            damage.get(volume.id())));
+  }
+
+  private HealthStatus health(ThinVolume volume) {
+    var found = damagedRanges.get(volume.id());
+    return found == null || !health.isOk()
+        ? health
+        : new HealthStatus(
+            HealthStatus.State.WARNING, "it is damaged at " + DamageMark.describe(found));
   }
 
   /// Snapshots are served by name but are not listed as exports. So every address is that of the
   /// first export with the volume's name as its path.
-  private @Nullable String address(io.lumeo.thin.volume.ThinVolume volume) {
+  private @Nullable String address(ThinVolume volume) {
     var served = state.exports().isEmpty() ? null : state.exports().getFirst().address();
     if (served == null || VolumeTags.isInTrash(volume.tags())) {
       return null;
@@ -229,19 +270,20 @@ final class PoolInventoryMapper {
     return EXPORT_NAME.matcher(served).replaceFirst("$1" + exportNames.uriPath(state.ref(volume)));
   }
 
-  private SpaceUsage data(io.lumeo.thin.volume.ThinVolume volume) {
+  private SpaceUsage data(ThinVolume volume) {
     return usage(volume.sizeBytes(), state.mappedBytes(volume));
   }
 
-  private Set<StorageCapability> capabilities(
-      io.lumeo.thin.volume.ThinVolume volume, @Nullable String origin) {
+  private Set<StorageCapability> capabilities(ThinVolume volume, @Nullable String origin) {
     if (!state.pool().isWritable()) {
       return Set.of();
     }
     if (!volume.isSnapshot()) {
       return VOLUME_CAPABILITIES;
     }
-    return origin != null && VolumeTags.copySourceIn(volume.tags()).isEmpty()
+    return origin != null
+            && (VolumeTags.copySourceIn(volume.tags()).isEmpty()
+                || state.volume(origin).isPresent())
         ? ROLLBACK_SNAPSHOT_CAPABILITIES
         : SNAPSHOT_CAPABILITIES;
   }

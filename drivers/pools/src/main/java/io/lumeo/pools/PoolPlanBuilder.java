@@ -104,11 +104,15 @@ final class PoolPlanBuilder extends PlanBuilder<PoolPlanStep, PoolPlanBuilder> {
 
   /// Adds the step that creates a clone.
   PoolPlanBuilder cloneOf(
-      ThinVolume source, String name, SortedSet<String> tags, @Nullable Long quotaBytes) {
+      ThinVolume source,
+      String name,
+      SortedSet<String> tags,
+      @Nullable Long quotaBytes,
+      @Nullable String uuid) {
     return step(
         "clone '%s' as '%s'".formatted(source.name(), name),
         new PoolAction.Clone(
-            state.uuid(source), source.name(), name, tags, quotaBytes, id().text()),
+            state.uuid(source), source.name(), name, tags, quotaBytes, id().text(), uuid),
         new PoolAction.UndoCreate(name, false, id().text()));
   }
 

@@ -8,6 +8,7 @@ import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.content.CloneBasedInspector;
+import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.naming.RemoteAttachmentTags;
 import io.lumeo.storage.naming.SnapshotAliasMapper;
 import io.lumeo.storage.plan.Change;
@@ -58,7 +59,9 @@ final class PoolPlanner {
 
   PoolPlanBuilder plan(Change change) throws StorageSystemException {
     // Setting options is how a pool stops being read-only, and activating changes nothing.
-    if (!(change instanceof SetPoolOptions || change instanceof Activate)) {
+    if (!(change instanceof SetPoolOptions
+        || change instanceof Change.ClearErrors
+        || change instanceof Activate)) {
       PoolChangeValidator.requireWritable(pool);
     }
     VolumeOption.checkNone(change);
@@ -91,6 +94,14 @@ final class PoolPlanner {
 
       case SetPoolOptions c -> setOptions(c);
       case Change.SendPoolMessage c -> sendMessage(c);
+      case Change.ClearErrors c -> clearErrors(c);
+      case Change.ResolveDamage c ->
+          builder.step(
+              "declare %s of '%s' valid"
+                  .formatted(
+                      DamageMark.describe(c.ranges()),
+                      PoolChangeValidator.requireVolume(state, c.volume()).name()),
+              new PoolAction.ResolveDamage(c.volume(), c.ranges(), c.includesUnreadable()));
       case Change.BeginCopy c -> new PoolReplicationPlanner(state, builder).begin(c);
       case Change.SealCopy c -> new PoolReplicationPlanner(state, builder).seal(c.volume(), false);
       case Change.CompleteCopy c ->
@@ -259,7 +270,11 @@ final class PoolPlanner {
         .requireVolume(source)
         .require("no volume is named '%s'", change.name())
         .cloneOf(
-            source, change.name(), tags, PoolChangeValidator.normalizeQuota(change.quotaBytes()))
+            source,
+            change.name(),
+            tags,
+            PoolChangeValidator.normalizeQuota(change.quotaBytes()),
+            change.uuid())
         .expect("a writable clone '%s' of '%s'", change.name(), source.name())
         .expect("no data space is used until either volume is written to");
   }
@@ -502,6 +517,17 @@ final class PoolPlanner {
             "send the pool the message '%s'".formatted(text),
             new PoolAction.Message(change.message()))
         .expect("the pool has executed '%s'", text);
+  }
+
+  private PoolPlanBuilder clearErrors(Change.ClearErrors change) throws StorageSystemException {
+    PoolChangeValidator.requirePool(state, change.pool());
+    return pool.ioErrors().isEmpty()
+        ? builder.note("the pool has no disk errors")
+        : builder
+            .step("clear the disk errors of the pool", new PoolAction.ClearErrors())
+            .expect("the pool's error counts are zero")
+            .note(
+                "this repairs nothing: a range that is still unreadable is reported again when it is read");
   }
 
   private PoolPlanBuilder setErrorIfNoSpace(SetErrorIfNoSpace change)

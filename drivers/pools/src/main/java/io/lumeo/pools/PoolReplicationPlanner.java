@@ -30,7 +30,7 @@ record PoolReplicationPlanner(PoolState state, PoolPlanBuilder builder) {
     var base = state.get(change.base());
     return builder
         .requireVolume(base)
-        .cloneOf(base, copy.storedName(), copy.tags(), null)
+        .cloneOf(base, copy.storedName(), copy.tags(), null, null)
         .expect("a volume '%s', based on '%s', to receive the copy", change.name(), base.name());
   }
 

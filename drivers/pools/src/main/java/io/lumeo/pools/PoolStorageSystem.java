@@ -131,7 +131,7 @@ public final class PoolStorageSystem implements StorageSystem {
 
   @Override
   public Inventory inventory() throws StorageSystemException {
-    return PoolInventoryMapper.of(name, readState());
+    return withPool(pool -> PoolInventoryMapper.of(name, readState(pool), pool::damage));
   }
 
   @Override
@@ -157,7 +157,7 @@ public final class PoolStorageSystem implements StorageSystem {
 
   @Override
   public List<UsageSample> usage() throws StorageSystemException {
-    return PoolInventoryMapper.usage(readState());
+    return withPool(pool -> PoolInventoryMapper.usage(readState(pool), pool::damage));
   }
 
   @Override
@@ -324,6 +324,17 @@ public final class PoolStorageSystem implements StorageSystem {
 
   @Override
   public boolean repair(String volume, DataRepair repair) throws StorageSystemException {
+    if (repair.damaged().equals(DataChecksums.UNMAPPED)) {
+      return withPool(pool -> {
+        pool.volumes()
+            .damage()
+            .refill(
+                PoolChangeValidator.requireVolume(readState(pool), volume).id(),
+                repair.offset(),
+                repair.data());
+        return true;
+      });
+    }
     var good = MemorySegment.ofArray(repair.data());
     ThinDevice.DamageCheck check =
         (data, offset) -> {

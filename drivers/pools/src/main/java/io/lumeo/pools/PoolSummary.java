@@ -2,6 +2,7 @@ package io.lumeo.pools;
 
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.BackingFile;
+import io.lumeo.storage.Pool;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.thin.PoolMode;
@@ -21,7 +22,8 @@ record PoolSummary(
     PoolStatus status,
     PoolOptions options,
     @Nullable BackingFile dataFile,
-    @Nullable BackingFile metadataFile) {
+    @Nullable BackingFile metadataFile,
+    Pool.IoErrors ioErrors) {
   /// With less than this, a disk is full: file systems refuse writes before they reach zero, and
   /// the audit log's reserve is released in smaller steps.
   private static final long MIN_DISK_FREE_BYTES = 1 << 20;
@@ -49,6 +51,16 @@ record PoolSummary(
   }
 
   HealthStatus health() {
+    var ofMode = healthOfMode();
+    return ioErrors.isEmpty()
+        ? ofMode
+        : ofMode.isOk()
+            ? new HealthStatus(HealthStatus.State.WARNING, ioErrors.describe())
+            : new HealthStatus(
+                ofMode.state(), ioErrors.describe() + "; " + ofMode.reason(), ofMode.remedies());
+  }
+
+  private HealthStatus healthOfMode() {
     if (status.needsCheck() && status.mode() != PoolMode.FAIL) {
       return new HealthStatus(
           HealthStatus.State.READ_ONLY,

@@ -112,7 +112,9 @@ class PoolHandleTest {
   @Test
   void cloneQuotaCanBeSetAndCleared() throws IOException {
     var origin = state().uuid(volumes.get("v"));
-    run(new PoolAction.Clone(origin, "v", "c", FaultInjectingPool.tags("t"), 4 * BLOCK, "plan"));
+    run(
+        new PoolAction.Clone(
+            origin, "v", "c", FaultInjectingPool.tags("t"), 4 * BLOCK, "plan", null));
     var clone = volumes.get("c");
     assertThat(clone.quotaBytes()).isEqualTo(4 * BLOCK);
     assertThat(clone.tags()).containsExactly("t");

@@ -53,7 +53,7 @@ class PoolStateTest {
               exports,
               FaultInjectingPool.NOW);
 
-      var last = PoolInventoryMapper.of("s", state).volumes().getLast();
+      var last = PoolInventoryMapper.of("s", state, _ -> List.of()).volumes().getLast();
 
       assertThat(last.origin()).isEqualTo("uuid" + (MANY - 2));
       assertThat(last.open()).isTrue();
@@ -102,7 +102,12 @@ class PoolStateTest {
     try (var example = new FaultInjectingPool(directory)) {
       example.createUnmanaged("v");
       var state = PoolState.read(new PoolHandle(example.volumes, unlisted), FaultInjectingPool.NOW);
-      assertThat(PoolInventoryMapper.of("s", state).volumes().getFirst().attributes().address())
+      assertThat(
+              PoolInventoryMapper.of("s", state, _ -> List.of())
+                  .volumes()
+                  .getFirst()
+                  .attributes()
+                  .address())
           .isEqualTo("nbd://h/v");
     }
   }

@@ -1078,9 +1078,12 @@ class PoolStorageSystemTest {
             0,
             9,
             0);
-    var pool = new PoolSummary(now.name(), now.uuid(), 0, status, now.options(), null, null);
+    var pool =
+        new PoolSummary(
+            now.name(), now.uuid(), 0, status, now.options(), null, null, now.ioErrors());
     var none = new PoolState.VolumeIndex(List.of(), _ -> "", Map.of());
-    var inventory = PoolInventoryMapper.of("s", new PoolState(pool, none, List.of(), NOW));
+    var inventory =
+        PoolInventoryMapper.of("s", new PoolState(pool, none, List.of(), NOW), _ -> List.of());
     var health = inventory.pools().getFirst().health();
     assertThat(health.isOk() || !health.message().isEmpty()).isTrue();
     return health.state();

@@ -44,6 +44,8 @@ public final class ThinDevice implements BlockDevice {
   /// The check applied to client writes.
   private final WriteCheck boundsCheck = this::requireInBounds;
 
+  private volatile @Nullable RangeAction unmapListener;
+
   ThinDevice(ThinPool pool, ThinDeviceState state, boolean readOnly) {
     this.pool = pool;
     this.state = state;
@@ -107,10 +109,11 @@ public final class ThinDevice implements BlockDevice {
     long virtualBlock = grid.block(offset);
     var stripe = stripe(virtualBlock);
     long stamp = stripe.readLock();
+    long mapping = BlockMapping.HOLE;
     try {
       var metadata = pool.metadata(); // order matters: see exclusiveMapping
       requireOpen();
-      long mapping = metadata.lookup(state, virtualBlock);
+      mapping = metadata.lookup(state, virtualBlock);
       if (mapping == BlockMapping.HOLE) {
         content.readHole(offset, target);
       } else if (cached) {
@@ -118,6 +121,9 @@ public final class ThinDevice implements BlockDevice {
       } else {
         data.readUncached(dataOffset(mapping, virtualBlock, offset), target);
       }
+    } catch (IOException e) {
+      pool.onFailedIo(virtualBlock, mapping);
+      throw e;
     } finally {
       stripe.unlockRead(stamp);
     }
@@ -190,7 +196,7 @@ public final class ThinDevice implements BlockDevice {
   /// was blocked.
   @FunctionalInterface
   private interface WriteCheck {
-    void require(long offset, long lengthBytes) throws StorageException;
+    void require(long offset, long lengthBytes) throws IOException;
   }
 
   private void writePiece(long offset, MemorySegment source) throws IOException {
@@ -219,15 +225,19 @@ public final class ThinDevice implements BlockDevice {
     long virtualBlock = grid.block(offset);
     var stripe = stripe(virtualBlock);
     long stamp = stripe.readLock();
+    long mapping = BlockMapping.HOLE;
     try {
       writeCheck.require(offset, source.byteSize());
-      long mapping = exclusiveMapping(virtualBlock);
+      mapping = exclusiveMapping(virtualBlock);
       if (mapping == BlockMapping.HOLE) {
         return false;
       }
       data.write(dataOffset(mapping, virtualBlock, offset), source);
       pool.markDataDirty();
       return true;
+    } catch (IOException e) {
+      pool.onFailedIo(virtualBlock, mapping);
+      throw e;
     } finally {
       stripe.unlockRead(stamp);
     }
@@ -261,11 +271,12 @@ public final class ThinDevice implements BlockDevice {
     long virtualBlock = grid.block(offset);
     var stripe = stripe(virtualBlock);
     long stamp = stripe.writeLock();
+    long mapping = BlockMapping.HOLE;
     try {
       writeCheck.require(offset, source.byteSize());
       var metadata = pool.metadata();
       requireOpen();
-      long mapping = metadata.lookup(state, virtualBlock);
+      mapping = metadata.lookup(state, virtualBlock);
       boolean hole = mapping == BlockMapping.HOLE;
       if (!hole && !metadata.isShared(state, virtualBlock, mapping)) {
         data.write(dataOffset(mapping, virtualBlock, offset), source);
@@ -290,6 +301,9 @@ public final class ThinDevice implements BlockDevice {
         }
       }
       return mapped;
+    } catch (IOException e) {
+      pool.onFailedIo(virtualBlock, mapping);
+      throw e;
     } finally {
       stripe.unlockWrite(stamp);
     }
@@ -346,7 +360,10 @@ public final class ThinDevice implements BlockDevice {
 
   /// An action on a range of bytes or virtual blocks.
   @FunctionalInterface
-  private interface RangeAction {
+  public interface RangeAction {
+    /// Acts on `[from, to)`.
+    ///
+    /// @throws IOException if it fails
     void apply(long from, long to) throws IOException;
   }
 
@@ -376,6 +393,10 @@ public final class ThinDevice implements BlockDevice {
   }
 
   private void unmap(long begin, long end) throws IOException {
+    var listener = unmapListener;
+    if (listener != null) {
+      listener.apply(begin * blockBytes, end * blockBytes);
+    }
     unmap(begin, end, this::requireOpen);
   }
 
@@ -495,7 +516,7 @@ public final class ThinDevice implements BlockDevice {
   }
 
   private void zeroIfNeeded(long from, long to) throws IOException {
-    if (content.originCovers(from / blockBytes * blockBytes)) {
+    if (unmapListener != null || content.originCovers(from / blockBytes * blockBytes)) {
       zeroPiece(from, to);
     } else {
       zeroIfMapped(from, to);
@@ -686,6 +707,33 @@ public final class ThinDevice implements BlockDevice {
     }
     flush();
     return true;
+  }
+
+  /// Writes the content of one block if that is unmapped, even through a read-only handle.
+  ///
+  /// @throws IOException if the pool cannot be written
+  public void fillHole(long offset, MemorySegment good) throws IOException {
+    pool.requireWritable();
+    try {
+      writePiece(
+          offset,
+          good,
+          (at, lengthBytes) -> {
+            requireInBounds(at, lengthBytes);
+            if (pool.metadata().lookup(state, grid.block(at)) != BlockMapping.HOLE) {
+              throw new StorageException.AlreadyExists("the block is mapped");
+            }
+          });
+    } catch (StorageException.AlreadyExists _) {
+      // A client has written the block, and its data is newer.
+    }
+  }
+
+  /// Sets the listener for the whole blocks, in bytes, that this handle is about to discard or
+  /// zero. It is called with no locks held. Zeroing a part of a hole then maps its block, so that
+  /// [#fillHole] leaves it alone.
+  public void setUnmapListener(RangeAction listener) {
+    unmapListener = listener;
   }
 
   // Extents

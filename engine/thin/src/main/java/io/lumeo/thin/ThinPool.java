@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +43,7 @@ public final class ThinPool implements Closeable {
   private final CommitCoordinator commits;
   private final BlockDevice data;
   private final long dataBlockBytes;
+  private volatile BiConsumer<Long, Long> failedBlockListener = (_, _) -> {};
 
   private ThinPool(PoolState state, PoolClock clock) {
     this.state = state;
@@ -116,6 +118,13 @@ public final class ThinPool implements Closeable {
   /// Records that the data device needs a flush.
   void markDataDirty() {
     commits.markDataDirty();
+  }
+
+  /// Reports that I/O to a virtual block has failed.
+  void onFailedIo(long virtualBlock, long mapping) {
+    if (mapping != BlockMapping.HOLE) {
+      failedBlockListener.accept(BlockMapping.dataBlock(mapping), virtualBlock);
+    }
   }
 
   /// Rejects I/O if the pool is closed or has failed.
@@ -643,6 +652,14 @@ public final class ThinPool implements Closeable {
     return underMetadataLock(now -> now.highestMapped(now.device(id)));
   }
 
+  /// Returns whether a device maps a virtual block to a data block.
+  ///
+  /// @throws IOException if the device does not exist, or the metadata is unreadable
+  public boolean maps(ThinDeviceId id, long virtualBlock, long dataBlock) throws IOException {
+    long mapping = underMetadataLock(now -> now.lookup(now.device(id), virtualBlock));
+    return mapping != BlockMapping.HOLE && BlockMapping.dataBlock(mapping) == dataBlock;
+  }
+
   /// The parameters of the kernel's `dmsetup status` line for a `thin` target: mapped sectors and
   /// the highest mapped sector.
   ///
@@ -810,6 +827,17 @@ public final class ThinPool implements Closeable {
   /// Adds an event listener. It is called on a thread that raised events, with no locks held.
   public void addListener(Consumer<PoolEvent> listener) {
     state.events.addListener(listener);
+  }
+
+  /// Sets the listener that receives the data block and the virtual block of each failed I/O. It
+  /// must not call the pool.
+  public void setFailedBlockListener(BiConsumer<Long, Long> listener) {
+    failedBlockListener = listener;
+  }
+
+  /// Returns when the reads and writes that are in progress have finished.
+  public void awaitIo() {
+    stripes.lockAll().close();
   }
 
   /// Compares and sets the volume manager's transaction id. Durable after the next commit.

@@ -87,6 +87,7 @@ public final class Agent implements AutoCloseable {
   private final InstallationId installation;
   private final TimeSource.Wakeup wakeup;
   private final AtomicBoolean reloading = new AtomicBoolean();
+  private volatile boolean isRestarting;
   private final AtomicBoolean stopping = new AtomicBoolean();
   private final Queue<ReloadRequest> reloadRequests = new ConcurrentLinkedQueue<>();
 
@@ -264,7 +265,9 @@ public final class Agent implements AutoCloseable {
           request.result.complete(reloadNow(request.author, request.reason, supervisor, jobs));
         }
       }
-      supervisor.stopping();
+      if (!isRestarting) {
+        supervisor.stopping();
+      }
     } finally {
       stopping.set(true);
       for (var request = reloadRequests.poll(); request != null; request = reloadRequests.poll()) {
@@ -408,6 +411,11 @@ public final class Agent implements AutoCloseable {
     if (interrupted) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  /// Keeps the supervisor from taking the next stop for the end of the process.
+  void expectRestart() {
+    isRestarting = true;
   }
 
   private void openHosts(Configuration configuration) {

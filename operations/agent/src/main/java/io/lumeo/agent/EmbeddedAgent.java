@@ -115,6 +115,12 @@ public final class EmbeddedAgent implements AutoCloseable {
     }
   }
 
+  /// As [#stop], in a process that goes on and starts another agent.
+  public void stopForRestart() {
+    agent.expectRestart();
+    stop();
+  }
+
   @Override
   public void close() throws IOException {
     stop();

@@ -436,7 +436,8 @@ final class HostWorker {
                     seen -> uploads.round(address, seen)));
       }
     }
-    if (!state.configuration().get().allRepositories().isEmpty()) {
+    if (!state.configuration().get().allRepositories().isEmpty()
+        || host.settings().location().selectingDirectory().isPresent()) {
       // A scrub takes hours, and must not delay a backup.
       rounds.put("scrubs", () -> transfer(_ -> false, scrubs::round));
     }

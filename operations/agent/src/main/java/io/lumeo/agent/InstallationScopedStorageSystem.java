@@ -1,5 +1,6 @@
 package io.lumeo.agent;
 
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
@@ -100,9 +101,7 @@ final class InstallationScopedStorageSystem extends ForwardingStorageSystem {
       case Change.CreateSnapshot c -> taggedSnapshot(c);
       case Change.CreateSnapshots c ->
           new Change.CreateSnapshots(c.snapshots().stream().map(this::taggedSnapshot).toList());
-      case Change.CreateClone c ->
-          new Change.CreateClone(
-              c.source(), c.name(), c.active(), tagged(c.tags()), c.quotaBytes(), c.options());
+      case Change.CreateClone c -> JsonRecordMapper.with(c, "tags", tagged(c.tags()));
       case Change.CreateVolume c ->
           new Change.CreateVolume(
               c.pool(),

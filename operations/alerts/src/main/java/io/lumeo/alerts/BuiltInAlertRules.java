@@ -134,7 +134,8 @@ public final class BuiltInAlertRules {
               .below(warning(0.10), critical(0.05))
               .remedies(inspect("df -h {mountpoint}"), DOCTOR);
       // A failed mount never recovers by itself, so a second check would add nothing.
-      case MOUNT_FAILED, POOL_DATA_DAMAGED -> checked(code, critical(1)).minutes(0, 0);
+      case MOUNT_FAILED, POOL_IO_ERRORS, POOL_DATA_DAMAGED ->
+          checked(code, critical(1)).minutes(0, 0);
       case POOL_NOT_MONITORED ->
           flag(Metric.THIN_POOL_AUTOEXTEND_MISCONFIGURED, WARNING)
               .remedies(

@@ -18,6 +18,8 @@ import java.util.stream.Stream;
 /// @param list the key of the list, such as `policies`
 /// @param nameKey the key that identifies an item
 public record ConfigListEditor(List<ConfigSourceFile> sources, String list, String nameKey) {
+  private static final String COMMENT = "# Written by the command line and the console.";
+
   private record Location(YamlEditor file, int index) {}
 
   /// Appends an item.
@@ -28,8 +30,7 @@ public record ConfigListEditor(List<ConfigSourceFile> sources, String list, Stri
     if (file.isPresent()) {
       return with(new YamlEditor(file.get()).append(List.of(list), item).source());
     }
-    var lines = String.join("\n    ", YamlEditor.entries(item));
-    return with(new ConfigSourceFile(ownFile(), header() + "\n  - " + lines + "\n"));
+    return with(YamlEditor.ofList(ownFile(), COMMENT, list, item).source());
   }
 
   /// The value of an item's key.
@@ -92,7 +93,7 @@ public record ConfigListEditor(List<ConfigSourceFile> sources, String list, Stri
   }
 
   private String header() {
-    return "# Written by the command line and the console.\n" + list + ":";
+    return COMMENT + "\n" + list + ":";
   }
 
   private Location locate(String name) throws StorageSystemException.NotFound {

@@ -92,7 +92,7 @@ public record Configuration(
               "scrub",
               ScrubSettings.SECTION,
               "weekly, at 100MiB per second",
-              "scrubs of the pools that have backups")
+              "scrubs of Lumeo pools, and of other pools that have backups")
           .list(
               "growth",
               GrowthSettings.SECTION,

@@ -9,7 +9,6 @@ import io.lumeo.configuration.syntax.YamlEditor;
 import io.lumeo.storage.StorageSystemException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -33,21 +33,21 @@ public final class ConfigurationImporter {
   private final Map<String, Object> tree;
   private final String system;
   private final boolean hadOneHost;
-  private final Set<String> movedRepositories = new HashSet<>();
+  private final List<String> migrations = new ArrayList<>();
 
   /// The result of an import.
   ///
   /// @param sources the new files, which the caller validates
   /// @param added such as `policies: photos`
   /// @param kept the settings that the new machine has with other values
-  /// @param programs the added settings that run commands, send data or grant access
+  /// @param omitted the settings that are never imported
   /// @param secrets the files and `env:` variables that the imported settings name, each with its
   ///   setting
   public record ImportResult(
       List<ConfigSourceFile> sources,
       List<String> added,
       List<String> kept,
-      List<String> programs,
+      List<String> omitted,
       SortedMap<String, String> secrets) {}
 
   /// @param texts the lost machine's files
@@ -60,6 +60,10 @@ public final class ConfigurationImporter {
                 .map(text -> new ConfigSourceFile("the backup's configuration", text))
                 .toList());
     hadOneHost = items(tree.get("hosts")).size() == 1;
+    items(tree.get("policies")).stream()
+        .filter(policy -> policy.containsKey("migration"))
+        .forEach(
+            policy -> migrations.add(ConfigErrorText.sanitize("policies: " + policy.get("id"))));
     tree.put(
         "policies",
         items(tree.get("policies")).stream()
@@ -124,6 +128,7 @@ public final class ConfigurationImporter {
   /// @param access its new keys, such as `passwordFile`
   /// @return whether the configuration has the repository
   public boolean moveRepository(String from, String to, Map<String, Object> access) {
+    var isFound = new AtomicBoolean();
 
     visit(
         "",
@@ -135,10 +140,10 @@ public final class ConfigurationImporter {
             access.keySet().forEach(name -> keys.remove(name.replaceFirst("File$", "")));
             keys.put(key, to);
             keys.putAll(access);
-            movedRepositories.add(to);
+            isFound.set(true);
           }
         });
-    return movedRepositories.contains(to);
+    return isFound.get();
   }
 
   /// Adds the settings to the new machine's files.
@@ -149,10 +154,15 @@ public final class ConfigurationImporter {
     var sources = files;
     var result =
         new ImportResult(
-            files, new ArrayList<>(), new ArrayList<>(), new ArrayList<>(), new TreeMap<>());
+            files,
+            new ArrayList<>(),
+            new ArrayList<>(),
+            new ArrayList<>(migrations),
+            new TreeMap<>());
     for (var section : tree.entrySet()) {
       var key = section.getKey();
       if (NOT_IMPORTED.contains(key) || !key.matches("[a-zA-Z]+")) {
+        result.omitted.add(ConfigErrorText.sanitize(key));
         continue;
       }
       var nameKey = key.equals("policies") ? "id" : "name";
@@ -173,7 +183,7 @@ public final class ConfigurationImporter {
                           "conf.d/restored-%s.yaml".formatted(key),
                           YamlWriter.block(Map.of(key, item)) + "\n"));
           result.added.add(title);
-          findPrograms(key, title, item, result.programs);
+
         } else if (!existing.get().equals(item) && !key.equals("hosts")) {
           result.kept.add(title);
         }
@@ -181,30 +191,6 @@ public final class ConfigurationImporter {
       }
     }
     return JsonRecordMapper.with(result, "sources", sources);
-  }
-
-  private void findPrograms(
-      String section, String title, Map<String, Object> item, List<String> programs) {
-    if (section.equals("server") || (section.equals("hosts") && !hadOneHost)) {
-      programs.add("%s %s".formatted(title, YamlWriter.flow(item)));
-    }
-    if (section.equals("channels") && !item.containsKey("command")) {
-      programs.add("%s sends alerts by %s".formatted(title, item.get("kind")));
-    }
-    visit(
-        section,
-        item,
-        (parent, keys) -> {
-          if (keys.get(addressKey(parent)) instanceof String address
-              && !movedRepositories.contains(address)) {
-            programs.add("%s sends backups to %s".formatted(title, address));
-          }
-          if (Set.of("before", "after", "domain").contains(parent) || keys.containsKey("command")) {
-            programs.add(
-                "%s runs %s (%s)"
-                    .formatted(title, YamlWriter.flow(keys.getOrDefault("command", keys)), parent));
-          }
-        });
   }
 
   private static String addressKey(String list) {

@@ -1,18 +1,21 @@
 package io.lumeo.configuration;
 
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.common.text.YamlWriter;
 import io.lumeo.configuration.syntax.BoundedYamlParser;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.configuration.syntax.YamlNode;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// Finds the settings that give access to a host: programs, files, environment variables, and the
-/// addresses that the server's credentials are sent to. Pure.
+/// addresses that the server's credentials are sent to. It reads the text of the files, so that it
+/// sees what the server will. Pure.
 public final class HostAccessSettings {
 
   /// Keys whose whole value gives access.
@@ -34,6 +37,10 @@ public final class HostAccessSettings {
   /// Keys with free text, or with paths inside a volume.
   private static final Set<String> HARMLESS =
       Set.of("title", "reason", "author", "sentinels", "manifest", "mountPoint");
+
+  /// Keys that send data away without access to the host. An administrator may set them remotely.
+  private static final Set<String> OUTBOUND =
+      Set.of("channels", "ping", "copies", "backups", "metrics");
 
   private static final Set<String> WITH_DEFAULTS = Set.of("state", "database", "audit", "server");
 
@@ -57,11 +64,53 @@ public final class HostAccessSettings {
     return added.stream().map(Setting::path).distinct().sorted().toList();
   }
 
+  /// Shows in full, one per line, each section and list item that `after` adds or changes, if it
+  /// gives access or sends data away.
+  public static List<String> describe(List<ConfigSourceFile> before, List<ConfigSourceFile> after) {
+    var old = describe(before);
+    return describe(after).stream().filter(line -> !old.contains(line)).sorted().toList();
+  }
+
+  private static Set<String> describe(List<ConfigSourceFile> sources) {
+    var lines = new HashSet<String>();
+    for (var source : sources) {
+      for (var entry : parse(source).entries()) {
+        for (var item : items(entry)) {
+          var alone =
+              new YamlNode.Mapping(
+                  entry.position(),
+                  List.of(new YamlNode.Entry(entry.position(), entry.key(), item)));
+          var found = new HashSet<Setting>();
+          collect("", alone, List.of(), found);
+          if (!found.isEmpty() || isOutbound(alone)) {
+            lines.add(HumanFormat.escape(entry.key() + ": " + YamlWriter.flow(plain(item))));
+          }
+        }
+      }
+    }
+    return lines;
+  }
+
+  private static boolean isOutbound(YamlNode node) {
+    return node instanceof YamlNode.Mapping mapping
+        && mapping.entries().stream()
+            .anyMatch(entry ->
+                OUTBOUND.contains(entry.key())
+                    || items(entry).stream().anyMatch(HostAccessSettings::isOutbound));
+  }
+
+  private static YamlNode.Mapping parse(ConfigSourceFile source) {
+    return BoundedYamlParser.parse(source, new ArrayList<>()).orElse(YamlNode.Mapping.EMPTY);
+  }
+
+  private static List<YamlNode> items(YamlNode.Entry entry) {
+    return entry.value() instanceof YamlNode.Sequence list ? list.items() : List.of(entry.value());
+  }
+
   private static Set<Setting> find(List<ConfigSourceFile> sources) {
     var found = new HashSet<Setting>();
     for (var source : sources) {
-      BoundedYamlParser.parse(source, new ArrayList<>())
-          .ifPresent(root -> collect("", root, List.of(), found));
+      collect("", parse(source), List.of(), found);
     }
     return found;
   }
@@ -73,9 +122,7 @@ public final class HostAccessSettings {
     for (var entry : mapping.entries()) {
       var key = entry.key();
       var child = path.isEmpty() ? key : path + "." + key;
-      var items =
-          entry.value() instanceof YamlNode.Sequence list ? list.items() : List.of(entry.value());
-      for (var item : items) {
+      for (var item : items(entry)) {
         if (hasIndependentKeys && (SECTIONS.contains(key) || givesAccess(key, item))) {
           found.add(new Setting(child, scope, plain(item)));
         } else if (givesAccess(key, item)) {
@@ -108,8 +155,12 @@ public final class HostAccessSettings {
       case YamlNode.Sequence list -> list.items().stream().map(HostAccessSettings::plain).toList();
       case YamlNode.Mapping mapping ->
           mapping.entries().stream()
-              .map(entry -> Map.entry(entry.key(), plain(entry.value())))
-              .collect(Collectors.toSet());
+              .collect(
+                  Collectors.toMap(
+                      YamlNode.Entry::key,
+                      entry -> plain(entry.value()),
+                      (first, _) -> first,
+                      LinkedHashMap::new));
     };
   }
 }

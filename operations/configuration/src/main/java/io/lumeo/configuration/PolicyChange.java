@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
 /// @param retention values by their keys under `retention:`, such as `daily`
 /// @param backups the names of repositories to back up to, in addition to the present ones
 /// @param stoppedBackups the names of repositories to no longer back up to
+/// @param together whether its snapshots and backups form groups; by default, a new policy's do if
+///   it names several volumes
 public record PolicyChange(
     List<VolumeSelector> volumes,
     @Nullable String schedule,
@@ -23,7 +25,8 @@ public record PolicyChange(
     Map<String, Object> retention,
     @Nullable Boolean paused,
     List<String> backups,
-    List<String> stoppedBackups) {
+    List<String> stoppedBackups,
+    @Nullable Boolean together) {
   /// A change that leaves the backups as they are.
   public PolicyChange(
       List<VolumeSelector> volumes,
@@ -33,7 +36,7 @@ public record PolicyChange(
       @Nullable Integer keep,
       Map<String, Object> retention,
       @Nullable Boolean paused) {
-    this(volumes, schedule, zone, title, keep, retention, paused, List.of(), List.of());
+    this(volumes, schedule, zone, title, keep, retention, paused, List.of(), List.of(), null);
   }
 
   public static PolicyChange pause(boolean paused) {

@@ -7,6 +7,7 @@ import io.lumeo.configuration.settings.RetentionConfigSection;
 import io.lumeo.configuration.settings.VolumeSelector;
 import io.lumeo.configuration.syntax.ConfigErrorText;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
+import io.lumeo.configuration.syntax.YamlEditor;
 import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageSystemException;
@@ -111,6 +112,9 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
     var policy = new LinkedHashMap<String, Object>();
     policy.put("id", id);
     policy.putAll(settings(requested));
+    if (requested.volumes().size() > 1) {
+      policy.putIfAbsent("together", true);
+    }
     var keep =
         requested.keep() == null
                 && requested.retention().keySet().stream().allMatch("deletedVolumes"::equals)
@@ -210,6 +214,29 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
     return policies().remove(configuration.policy(id).id());
   }
 
+  /// The files in which the settings that select a volume by its exact name use its new name.
+  ///
+  /// @param path its `POOL/NAME`
+  /// @param isUnique whether no other pool of the host has a volume with the old name
+  /// @throws StorageSystemException if a file cannot be edited safely
+  public List<ConfigSourceFile> renameVolume(
+      String host, String path, String newName, boolean isUnique) throws StorageSystemException {
+    int slash = path.lastIndexOf('/');
+    var rename =
+        new VolumeRenameEditor(
+            host,
+            path.substring(0, Math.max(0, slash)),
+            path.substring(slash + 1),
+            newName,
+            configuration.hosts().size() == 1,
+            isUnique);
+    var edited = new ArrayList<ConfigSourceFile>();
+    for (var source : sources) {
+      edited.add(rename.edit(new YamlEditor(source)).source());
+    }
+    return edited;
+  }
+
   private List<Object> backups(PolicyChange requested, List<?> present)
       throws StorageSystemException.NotFound {
     var all = new ArrayList<Object>(present);
@@ -249,6 +276,7 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
     Optional.ofNullable(requested.schedule()).ifPresent(schedule -> keys.put("schedule", schedule));
     Optional.ofNullable(requested.zone()).ifPresent(zone -> keys.put("zone", zone));
     Optional.ofNullable(requested.paused()).ifPresent(paused -> keys.put("enabled", !paused));
+    Optional.ofNullable(requested.together()).ifPresent(together -> keys.put("together", together));
     return keys;
   }
 

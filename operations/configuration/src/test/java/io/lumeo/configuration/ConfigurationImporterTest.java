@@ -46,7 +46,10 @@ class ConfigurationImporterTest {
     assertThat(policy.except()).map(Object::toString).containsExactly("*:scratch/*");
     assertThat(policy.backups().getFirst().repository().address()).isEqualTo("/media/usb");
     assertThat(parse(result.sources()).monitors().pollInterval()).hasSeconds(20);
-    assertThat(result.programs()).hasSize(2).asString().contains("/bin/sync", "/mnt/nas");
+    assertThat(HostAccessSettings.describe(NEW, result.sources()))
+        .hasSize(3)
+        .asString()
+        .contains("/bin/sync", "/mnt/nas");
     assertThat(result.secrets())
         .containsOnlyKeys("/pool/state/usb.password", "/pool/state/nas.password");
     assertThat(result.kept()).containsExactly("metrics");
@@ -64,7 +67,16 @@ class ConfigurationImporterTest {
     var sources = importInto(NEW).sources();
     var change =
         new PolicyChange(
-            List.of(), null, null, null, null, Map.of(), null, List.of("usb", "nas"), List.of());
+            List.of(),
+            null,
+            null,
+            null,
+            null,
+            Map.of(),
+            null,
+            List.of("usb", "nas"),
+            List.of(),
+            null);
 
     var changed = parse(new PolicyEditor(sources, parse(sources)).change("db", change));
 

@@ -6,6 +6,7 @@ import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.EnumSet;
+import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -94,6 +95,13 @@ public final class SnapshotTags {
   /// The tag of each member of a consistency group of this size.
   public static String ofGroup(int size) {
     return GROUP + size;
+  }
+
+  /// The size in the tag of [#ofGroup].
+  public static Optional<Integer> groupSize(SortedSet<String> tags) {
+    return Optional.ofNullable(value(tags, GROUP))
+        .filter(size -> size.matches("\\d{1,9}"))
+        .map(Integer::valueOf);
   }
 
   /// Returns whether all snapshots of a consistency group exist. The size comes from their tags,

@@ -31,6 +31,14 @@ public interface UserInteraction {
   /// Receives a warning or a status message.
   default void warn(String message) {}
 
+  /// Shows what the next confirmation approves. Nothing may be cut or masked, not even a URL's
+  /// password, because an attacker could hide a command there.
+  ///
+  /// @param line printable ASCII
+  default void disclose(String line) {
+    warn(line);
+  }
+
   /// Opens a progress listener, which can also cancel the work.
   default CloseableProgressMonitor progress(ProgressActivity activity) {
     return CloseableProgressMonitor.NONE;
@@ -59,6 +67,11 @@ public interface UserInteraction {
   ///
   /// @throws IOException if access is denied
   default void requireAccess(StorageAddress snapshot) throws IOException {}
+
+  /// Whether the caller may read the content of every volume, and delete backups.
+  default boolean isAdministrator() {
+    return true;
+  }
 
   /// Whether the caller already has this process's access to files and programs.
   default boolean hasHostAccess() {

@@ -105,6 +105,7 @@ class MachineLifeIT {
     fileSystemGrowsAutomatically();
     fullDiskRaisesAlert();
     upgradeUnderLoad();
+    replaceFailingDisk();
     cutPower();
     powerOffWithUnsyncedFiles();
     bootWithALateDisk();
@@ -153,23 +154,27 @@ class MachineLifeIT {
     var refusal =
         shell(
             """
-            chown daemon /srv/disk
-            setpriv --reuid=daemon lumeo up /srv/disk/my-pool --rest 0 --volume-size 64M >/dev/null &
-            await 'test -e /srv/disk/my-pool/server.json'
-            fails lumeo service install /srv/disk/my-pool
+            mkfs.ext4 -q -b 4096 "$scratch/old" 256M
+            modprobe dm-mod
+            dmsetup create old --table "0 524288 linear $(losetup --find --show "$scratch/old") 0"
+            mount --mkdir /dev/mapper/old /srv/old
+            chown daemon /srv/old
+            setpriv --reuid=daemon lumeo up /srv/old/my-pool --rest 0 --volume-size 64M >/dev/null &
+            await 'test -e /srv/old/my-pool/server.json'
+            fails lumeo service install /srv/old/my-pool
             kill $!
             wait
             """);
     assertThat(refusal).contains("is served by process");
     shell(
         """
-        lumeo service install /srv/disk/my-pool --rest 9001
-        lumeo volume mount /srv/disk/my-pool:vol0 /srv/other --fs ext4 --persistent --yes
+        lumeo service install /srv/old/my-pool --rest 9001
+        lumeo volume mount /srv/old/my-pool:vol0 /srv/other --fs ext4 --persistent --yes
         """);
     write("/srv/other/file", "1M");
-    shell("lumeo volume trim /srv/disk/my-pool:vol0"); // as root, in another user's pool
+    shell("lumeo volume trim /srv/old/my-pool:vol0"); // as root, in another user's pool
 
-    assertThat(shell("runuser -u daemon lumeo snapshot create /srv/disk/my-pool:vol0 frozen 2>&1"))
+    assertThat(shell("runuser -u daemon lumeo snapshot create /srv/old/my-pool:vol0 frozen 2>&1"))
         .doesNotContain("crash-consistent");
   }
 
@@ -222,6 +227,44 @@ class MachineLifeIT {
         .doesNotContainAnyElementsOf(before);
     assertThat(mainProcess("postgresql@15-main")).isEqualTo(postgres);
     awaitTransaction();
+    verify();
+  }
+
+  /// The next boot has only the new disk.
+  private void replaceFailingDisk() {
+    var diagnosis =
+        shell(
+            """
+            # The padding keeps other files off the bad page.
+            printf '%4096s%-8192s' '' on-a-bad-sector >/srv/other/doomed; sync /srv/other/doomed
+            bad=$(($(grep -abo on-a-bad-sector "$scratch/old" | cut -d: -f1) / 4096 * 8))
+            disk=$(dmsetup table old | cut -d' ' -f4)
+            printf '%s\\n' "0 $bad linear $disk 0" "$bad 8 error" \\
+              "$((bad + 8)) $((524280 - bad)) linear $disk $((bad + 8))" | dmsetup load old
+            dmsetup resume old
+            dd if=/srv/old/my-pool/pool.data iflag=nocache count=0
+            fails dd if=/srv/other/doomed of=/dev/null bs=4K iflag=direct
+            fails lumeo doctor --dir /srv/old/my-pool
+            """);
+    assertThat(diagnosis).contains("flush errors", "vol0 is damaged");
+
+    var server = mainProcess("'lumeo-pool@*'");
+    var move =
+        shell(
+            """
+            until test -e /run/moved; do date | dd of=/srv/other/load conv=fsync status=none; sleep 0.5; done &
+            fails lumeo pool move /srv/disk/my-pool --dir /srv/old/my-pool
+            touch /run/moved; wait $!
+            """);
+    assertThat(move).contains("moved the pool", "vol0: damaged at");
+    shell(
+        """
+        umount /srv/old; dmsetup remove --retry old
+        fails grep -r srv.old /etc/fstab /etc/systemd/system
+        fails dd if=/srv/other/doomed of=/dev/null bs=4K iflag=direct
+        dd if=/dev/zero of=/srv/other/doomed bs=12K count=1 oflag=direct conv=notrunc
+        """);
+    assertThat(mainProcess("'lumeo-pool@srv-old*'")).isEqualTo(server);
     verify();
   }
 

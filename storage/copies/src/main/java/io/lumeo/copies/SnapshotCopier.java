@@ -10,8 +10,8 @@ import io.lumeo.storage.StorageSystemException.CommandFailed;
 import io.lumeo.storage.StorageSystemException.NotFound;
 import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.naming.Timeline;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -104,11 +104,11 @@ public final class SnapshotCopier {
       throws StorageSystemException {
     var snapshot = sourceInventory.volume(uuid).orElseThrow(() -> notFound(source, uuid));
     checkImmutable(sourceInventory, snapshot);
-    DamageMark.checkIntact("copy", sourceInventory.displayNameOf(snapshot), snapshot.tags());
+    VolumeDamage.checkIntact("copy", sourceInventory.displayNameOf(snapshot), snapshot);
     var pairs =
         pairs(snapshot, pool, sourceInventory, targetInventory)
             .filter(SnapshotCopyPair::isReadOnly)
-            .filter(pair -> DamageMark.in(pair.copy().tags()).isEmpty())
+            .filter(pair -> VolumeDamage.rangesOf(pair.copy()).isEmpty())
             .toList();
     var existing =
         pairs.stream()
@@ -301,11 +301,12 @@ public final class SnapshotCopier {
       var sourceInventory = source.basicInventory();
       var targetInventory = target.basicInventory();
       var proposal = preview(request.snapshot(), request.pool(), sourceInventory, targetInventory);
+
       var copied =
           proposal.existing().isPresent()
               ? verifyExisting(new SnapshotCopyPair(proposal.snapshot(), proposal.existing().get()))
               : create(proposal, sourceInventory, targetInventory);
-      if (copied.isPresent()) {
+      if (copied.isPresent() && !proposal.snapshot().tags().contains(VolumeTags.SALVAGED)) {
         releaseOlderHolds(request, sourceInventory);
       }
       return copied;
@@ -381,6 +382,9 @@ public final class SnapshotCopier {
       }
       targetSpace.check(proposal.delta().written());
       var tags = sectors.addTo(request.tags());
+      if (proposal.snapshot().tags().contains(VolumeTags.SALVAGED)) {
+        tags.add(VolumeTags.SALVAGED);
+      }
       VolumeTags.luksHeaderBytesIn(proposal.snapshot().tags())
           .ifPresent(bytes -> tags.add(VolumeTags.encrypted(bytes)));
       return begin(beginCopyChange(request, proposal, tags));
@@ -456,6 +460,7 @@ public final class SnapshotCopier {
       boolean isUnresumable =
           !kept.equals(Optional.of(copy.uuid()))
               && (isCopyOf(copy, request.snapshot())
+                  || proposal.snapshot().tags().contains(VolumeTags.SALVAGED)
                   || VolumeTags.copySourceIn(copy.tags())
                       .flatMap(sourceInventory::volume)
                       .isEmpty());
@@ -512,7 +517,7 @@ public final class SnapshotCopier {
 
   private void hold(Volume snapshot, String holder) throws StorageSystemException {
     var tag = VolumeTags.hold(holder);
-    if (!snapshot.tags().contains(tag)) {
+    if (!snapshot.tags().contains(tag) && !snapshot.tags().contains(VolumeTags.SALVAGED)) {
       changeHold(
           snapshot,
           new Change.SetTags(snapshot.uuid(), new TreeSet<>(List.of(tag)), new TreeSet<>()));

@@ -1,5 +1,6 @@
 package io.lumeo.storage;
 
+import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.storage.health.HealthStatus;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 ///   otherwise null
 /// @param dataFile the file that stores its data, or null if that is not a file
 /// @param metadataFile the same for its metadata
+/// @param ioErrors null if the system does not count them
 public record Pool(
     String uuid,
     String name,
@@ -42,7 +44,23 @@ public record Pool(
     @Nullable Options options,
     @Nullable SpaceUsage usable,
     @Nullable BackingFile dataFile,
-    @Nullable BackingFile metadataFile) {
+    @Nullable BackingFile metadataFile,
+    @OmitIfNull @Nullable IoErrors ioErrors) {
+
+  /// The failed operations on the disks under a pool, since they were last cleared.
+  ///
+  /// @param last the message of the latest; empty if there is none
+  public record IoErrors(long reads, long writes, long flushes, String last) {
+    public boolean isEmpty() {
+      return reads + writes + flushes == 0;
+    }
+
+    /// Summarizes the errors in one line.
+    public String describe() {
+      return "the disk has had %d read, %d write and %d flush errors (last: %s)"
+          .formatted(reads, writes, flushes, last);
+    }
+  }
 
   /// A pool that is not stored in files.
   public Pool(
@@ -77,6 +95,7 @@ public record Pool(
         layout,
         options,
         usable,
+        null,
         null,
         null);
   }

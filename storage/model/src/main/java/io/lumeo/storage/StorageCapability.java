@@ -42,6 +42,8 @@ public enum StorageCapability {
   SCRUB,
   /// Damaged data can be rewritten in place, also in snapshots.
   REPAIR_DATA,
+  /// A recovered volume can have the UUID of the lost one.
+  RESTORE_UUID,
 
   /// The pool's host encrypts volumes, with key files that it holds. The volumes of other pools are
   /// encrypted by their clients.

@@ -54,6 +54,7 @@ public record UsageSample(
         pool.options(),
         pool.usable(),
         dataFile,
-        metadataFile);
+        metadataFile,
+        pool.ioErrors());
   }
 }

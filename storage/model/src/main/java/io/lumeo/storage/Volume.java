@@ -1,11 +1,14 @@
 package io.lumeo.storage;
 
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.json.OmitIfNull;
+import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.naming.SnapshotAliasMapper;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -57,6 +60,7 @@ public record Volume(
   /// @param sequence orders a volume's snapshots of one kind by creation, independently of any
   ///   clock; meaningless for copies
   /// @param alias the name that it is stored under, if that differs; see [SnapshotAliasMapper]
+  /// @param damage what its pool has recorded; null if nothing
   public record Attributes(
       @Nullable String address,
       @Nullable Long quotaBytes,
@@ -64,7 +68,8 @@ public record Volume(
       @Nullable Long exclusiveBytes,
       @Nullable String dataPool,
       @Nullable Long sequence,
-      @Nullable String alias) {
+      @Nullable String alias,
+      @OmitIfNull @Nullable List<VolumeDamage> damage) {
 
     /// Attributes without an alias.
     public Attributes(
@@ -74,7 +79,7 @@ public record Volume(
         @Nullable Long exclusiveBytes,
         @Nullable String dataPool,
         @Nullable Long sequence) {
-      this(address, quotaBytes, externalOrigin, exclusiveBytes, dataPool, sequence, null);
+      this(address, quotaBytes, externalOrigin, exclusiveBytes, dataPool, sequence, null, null);
     }
 
     /// Attributes without a separate data pool.

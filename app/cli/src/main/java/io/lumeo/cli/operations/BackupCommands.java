@@ -136,6 +136,10 @@ final class BackupCommands {
               defaultValue = "compliance",
               description = "Object Lock mode: governance or compliance (default).")
           ObjectLockRequest.Mode lockMode,
+      @Option(
+              names = "--salvage",
+              description = "Replace unreadable data by zeroes instead of failing, and list it.")
+          boolean salvage,
       @Mixin PasswordOptions password,
       @Mixin TransferOptions options)
       throws StorageSystemException, IOException {
@@ -146,7 +150,7 @@ final class BackupCommands {
     return session.print(
         options,
         backups(options)
-            .create(password.repository(repository, uploadLimit), address, retention)
+            .create(password.repository(repository, uploadLimit), address, retention, salvage)
             .results());
   }
 

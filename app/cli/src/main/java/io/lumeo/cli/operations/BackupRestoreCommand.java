@@ -37,7 +37,7 @@ import picocli.CommandLine.Parameters;
       "",
       "A backup is restored as a snapshot, from which a volume is created. Only the data that differs from the pool's closest snapshot of the volume is downloaded. Nothing is overwritten. Repeat the command to resume an interrupted restore.",
       "",
-      "With --all, omit BACKUP. It needs only the repository's address and password, and asks before it installs hooks and mounts."
+      "With --all, omit BACKUP. It needs only the repository's address and password, lists what it cannot restore, and asks before it installs settings, mounts and grants."
     })
 final class BackupRestoreCommand implements Callable<Integer> {
   private final CliSession session;
@@ -85,6 +85,11 @@ final class BackupRestoreCommand implements Callable<Integer> {
   private @Nullable Path keyFile;
 
   @Option(
+      names = "--keep-privileges",
+      description = "With --file: keep setuid and setgid bits, file capabilities and device nodes.")
+  private boolean keepPrivileges;
+
+  @Option(
       names = "--salvage",
       description = "Restore what is intact of a damaged backup, and list the lost ranges.")
   private boolean salvage;
@@ -110,12 +115,14 @@ final class BackupRestoreCommand implements Callable<Integer> {
 
   @Option(
       names = "--adopt",
-      description = "With --all: let retention delete the original's backups, because it is gone.")
+      description =
+          "With --all: the original is gone, so continue and expire its backups (default: a rehearsal, which makes none).")
   private boolean adopt;
 
   @Option(
       names = "--volumes-only",
-      description = "With --all: install no configuration or mounts, as for a rehearsal.")
+      description =
+          "With --all: install no configuration, mounts or grants, and give the volumes new UUIDs.")
   private boolean volumesOnly;
 
   @Option(
@@ -139,6 +146,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
         !all && (at != null || from != null || adopt || volumesOnly),
         "--at, --from, --adopt and --volumes-only require --all");
     reject(file == null && partition != null, "--partition requires --file");
+    reject(file == null && keepPrivileges, "--keep-privileges requires --file");
     reject(
         file == null && keyFile != null,
         "--key-file requires --file; a volume is restored without its key");
@@ -197,7 +205,8 @@ final class BackupRestoreCommand implements Callable<Integer> {
                 new FileBrowserService.FileSource.InBackup(access.repository(repository), name),
                 partition,
                 path,
-                Path.of(target != null ? target : Objects.requireNonNullElse(volume, ".")));
+                Path.of(target != null ? target : Objects.requireNonNullElse(volume, ".")),
+                keepPrivileges);
     return session.finish(
         options,
         "restore %s as %s".formatted(path, restored),
@@ -223,6 +232,8 @@ final class BackupRestoreCommand implements Callable<Integer> {
                   rows,
                   report.programs(),
                   report.mounts(),
+                  report.grants(),
+                  report.differences(),
                   report.missingSecrets(),
                   report.withoutBackup(),
                   report.lost(),
@@ -246,6 +257,8 @@ final class BackupRestoreCommand implements Callable<Integer> {
       List<OperationResultRow> items,
       List<String> programs,
       List<String> mounts,
+      List<String> grants,
+      List<String> differences,
       List<String> missingSecrets,
       List<String> withoutBackup,
       Map<String, List<VolumeRange>> lost,

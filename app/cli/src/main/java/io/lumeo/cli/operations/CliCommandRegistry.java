@@ -109,6 +109,10 @@ public final class CliCommandRegistry {
             "Find and repair bit rot with the checksums in backups.",
             () -> new PoolScrubCommand(session)),
         new SubcommandDefinition(
+            "pool move",
+            "Move a pool to another disk while it is in use.",
+            () -> new PoolMoveCommand(session)),
+        new SubcommandDefinition(
             "backup restore",
             "Restore a volume, a file, or a whole machine.",
             () -> new BackupRestoreCommand(session)),

@@ -66,7 +66,10 @@ record PolicyCommands(CliSession session) {
       throw new StorageException.InvalidArgument(
           "specify a schedule with --hourly, --daily, --weekly or --schedule CRON");
     }
-    return print(options, policies(options).add(name, volumes, settings, options.reason));
+    return print(
+        options,
+        new PolicyService(session.context(options, options.yes))
+            .add(name, volumes, settings, options.reason));
   }
 
   @Command(name = "set", description = "Change a policy's schedule, retention or volumes.")
@@ -84,6 +87,7 @@ record PolicyCommands(CliSession session) {
         && settings.schedule() == null
         && settings.zone() == null
         && settings.keep() == null
+        && settings.together() == null
         && settings.backups().isEmpty()
         && settings.stoppedBackups().isEmpty()
         && settings.retention().isEmpty()) {
@@ -91,7 +95,10 @@ record PolicyCommands(CliSession session) {
           "specify a setting to change, such as --daily or --keep 48");
     }
     var selected = Objects.requireNonNullElse(volumes, List.<StorageAddress>of());
-    return print(options, policies(options).change(id, selected, settings, true, options.reason));
+    return print(
+        options,
+        new PolicyService(session.context(options, options.yes))
+            .change(id, selected, settings, options.reason));
   }
 
   @Command(

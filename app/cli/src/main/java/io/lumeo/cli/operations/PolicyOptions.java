@@ -61,6 +61,18 @@ final class PolicyOptions extends ConfigEditOptions {
       description = "Stop backing up to a repository; its backups stay.")
   private List<String> stoppedBackups = new ArrayList<>();
 
+  @Option(
+      names = "--together",
+      negatable = true,
+      description =
+          "Snapshot and recover the volumes at one point in time (default: if several are named).")
+  private @Nullable Boolean together;
+
+  @Option(
+      names = {"-y", "--yes"},
+      description = "Do not ask before existing backups get another retention.")
+  boolean yes;
+
   PolicyChange change() throws StorageException {
     var schedules =
         Stream.of(
@@ -86,6 +98,7 @@ final class PolicyOptions extends ConfigEditOptions {
         expireDeleted == null ? Map.of() : Map.of("deletedVolumes", expireDeleted),
         null,
         backups,
-        stoppedBackups);
+        stoppedBackups,
+        together);
   }
 }

@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "scrub",
     description = {
-      "Reads the snapshots that have backups, while the pool is in use. The exit code is 14 if damage remains, and 5 if a repository or backup could not be read."
+      "Compares the snapshots that have backups with their checksums, and reads all other data, while the pool is in use. The exit code is 14 if damage remains, and 5 if a repository or backup could not be read."
     })
 final class PoolScrubCommand implements Callable<Integer> {
   private final CliSession session;
@@ -105,7 +105,7 @@ final class PoolScrubCommand implements Callable<Integer> {
     return repair ? ScrubMode.REPAIR : ScrubMode.CHECK;
   }
 
-  private static List<String> describe(ScrubReport report) {
+  static List<String> describe(ScrubReport report) {
     var lines = new ArrayList<String>();
     for (var volume : report.affected()) {
       if (!volume.repaired().isEmpty()) {

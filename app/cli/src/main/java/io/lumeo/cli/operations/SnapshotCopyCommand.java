@@ -40,13 +40,18 @@ final class SnapshotCopyCommand extends AbstractSnapshotCommand {
       description = "Name of the copy (default: the snapshot's name).")
   private @Nullable String name;
 
+  @Option(
+      names = "--salvage",
+      description = "Replace unreadable data by zeroes instead of failing, and list it.")
+  private boolean salvage;
+
   SnapshotCopyCommand(CliSession session) {
     super(session);
   }
 
   @Override
   public Integer call() throws StorageSystemException, IOException {
-    var report = new CopyTargetService(context(false)).copy(address(), target, name);
+    var report = new CopyTargetService(context(false)).copy(address(), target, name, salvage);
 
     return print(report.source(), report.copy() == null ? List.of() : restoreHints(report.copy()));
   }

@@ -36,6 +36,11 @@ final class SnapshotRestoreCommand extends AbstractSnapshotCommand {
               + " host (default: restored-SNAPSHOT).")
   private @Nullable String to;
 
+  @Option(
+      names = "--keep-privileges",
+      description = "With --file: keep setuid and setgid bits, file capabilities and device nodes.")
+  private boolean keepPrivileges;
+
   @Option(names = "--in-place", description = "Roll the volume back to the snapshot.")
   private boolean inPlace;
 
@@ -58,13 +63,16 @@ final class SnapshotRestoreCommand extends AbstractSnapshotCommand {
     check();
     var restores = new SnapshotRestoreService(context(yes));
     if (!files.isEmpty()) {
-      return print(restores.files(address(), files, to));
+      return print(restores.files(address(), files, to, keepPrivileges));
     }
     return print(
         to == null ? restores.inPlace(address(), keep) : restores.toNewVolume(address(), to));
   }
 
   private void check() throws StorageException {
+    if (keepPrivileges && files.isEmpty()) {
+      throw new StorageException.InvalidArgument("--keep-privileges requires --file");
+    }
     if (inPlace == (to != null || !files.isEmpty())) {
       throw new StorageException.InvalidArgument(
           "specify one of --file PATH, --to NAME (a new volume) or --in-place");

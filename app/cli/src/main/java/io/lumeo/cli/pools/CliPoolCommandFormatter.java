@@ -82,6 +82,8 @@ public final class CliPoolCommandFormatter implements PoolCommandFormatter {
         option(arguments, "--auto-extend-max", a.maximumBytes());
         yield arguments;
       }
+      case PoolAction.ClearErrors _ -> List.of("pool", "clear-errors");
+      case PoolAction.ResolveDamage _ -> List.of();
       case Message a -> List.of("pool", "message", a.text());
     };
   }

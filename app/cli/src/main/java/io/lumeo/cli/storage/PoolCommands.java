@@ -180,6 +180,23 @@ final class PoolCommands {
             : pools.autoExtend(pool, settings.change(), threshold, step));
   }
 
+  @Command(
+      name = "clear-errors",
+      description = {
+        "Reset the error counts of a pool's disk.",
+        "'lumeo doctor' shows them. This repairs nothing: data that is lost or wrong stays damaged until 'lumeo pool scrub' repairs or accepts it."
+      })
+  int clearErrors(
+      @Mixin CliChangeOptions options,
+      @Parameters(arity = "0..1", paramLabel = "POOL", description = POOL)
+          @Nullable StorageAddress address)
+      throws StorageSystemException, IOException {
+    return session.print(
+        options,
+        new PoolService(session.context(options))
+            .clearErrors(StorageCommandRegistry.orDefault(address)));
+  }
+
   /// The table's columns. Usable space comes before the sizes if it differs from them.
   private static List<Column<PoolRow>> columns(List<PoolRow> rows) {
     var columns = new ArrayList<>(COLUMNS);

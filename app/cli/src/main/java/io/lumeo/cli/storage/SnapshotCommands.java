@@ -181,7 +181,7 @@ final class SnapshotCommands {
       @Parameters(paramLabel = "NEW", description = "New snapshot name.") String newName)
       throws StorageSystemException, IOException {
     var volumes = new VolumeService(session.context(options));
-    return session.print(options, volumes.rename(VolumeLookup.snapshot(address), newName));
+    return session.print(options, volumes.rename(VolumeLookup.snapshot(address), newName, false));
   }
 
   @Command(

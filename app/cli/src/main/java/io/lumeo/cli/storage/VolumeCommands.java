@@ -515,9 +515,15 @@ final class VolumeCommands {
       @Parameters(paramLabel = "VOLUME", description = StorageCommandRegistry.VOLUME)
           StorageAddress address,
       @Parameters(paramLabel = "NEW", description = "New volume name, in the same pool.")
-          String newName)
+          String newName,
+      @Option(
+              names = "--keep-references",
+              description =
+                  "Leave the old name in policies and fstab, for a volume that will replace this one.")
+          boolean keepReferences)
       throws StorageSystemException, IOException {
-    return session.print(options, volumes(options).rename(VolumeLookup.bySyntax(address), newName));
+    return session.print(
+        options, volumes(options).rename(VolumeLookup.bySyntax(address), newName, !keepReferences));
   }
 
   @Command(

@@ -128,6 +128,10 @@ class MigrationCommandsTest {
         .contains("2 MiB transferred", "no agent is running", "lumeo migration finish old:photos");
     assertThat(lumeo.ok("migration list")).containsPattern("new:photos +copying +2.* 0 B");
     write("old", 2, 3);
+    lumeo.ok("policy add old:photos --weekly --name named");
+    assertThat(lumeo.run("migration", "finish", "old:photos").toString())
+        .contains("would no longer protect");
+    lumeo.ok("policy remove named --yes");
 
     assertThat(stepwise("migration finish old:photos"))
         .contains("is now %s/new:photos; 1 MiB transferred".formatted(directory))

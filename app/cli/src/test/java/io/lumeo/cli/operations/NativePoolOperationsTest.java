@@ -167,7 +167,7 @@ class NativePoolOperationsTest {
     lumeo.ok("snapshot create photos monday --dir " + pool);
     lumeo.ok("volume delete scratch --yes --dir " + pool);
     lumeo.ok("trash restore scratch --dir " + pool);
-    lumeo.ok("volume rename web www --dir " + pool);
+    lumeo.ok("volume rename web www --keep-references --dir " + pool);
 
     assertThat(lumeo.ok("audit list"))
         .containsPattern(" volume.create +photos +done")

@@ -239,7 +239,7 @@ class OperationsCommandsTest {
       host.fill("pool", "90.00");
       lumeo.ok("grow run --dry-run");
       lumeo.ok("grow run");
-      lumeo.ok("volume rename vg/mail post");
+      lumeo.ok("volume rename vg/mail post --keep-references");
       record.append(AuditEntry.of("agent", "local", "agent.stop", AuditResult.DONE, ""));
       assertThat(verbs())
           .containsExactly(
@@ -259,10 +259,10 @@ class OperationsCommandsTest {
 
   @Test
   void manualChangesAreAudited() throws IOException {
-    lumeo.ok("volume rename vg/mail post --dry-run");
+    lumeo.ok("volume rename vg/mail post --keep-references --dry-run");
     assertThat(lumeo.json("audit list")).isEqualTo(List.of());
     lumeo.environment.put("SUDO_USER", "anna");
-    lumeo.ok("volume rename vg/mail post");
+    lumeo.ok("volume rename vg/mail post --keep-references");
     assertThat(verbs()).containsExactly("begin.volume.rename done", "volume.rename done");
     assertThat(Files.readString(directory.resolve("audit.jsonl")))
         .contains("\"system\":\"here\"", "requested by anna: ")

@@ -65,7 +65,7 @@ class PolicyEditingTest {
     lumeo.ok("policy add photos mail db-* --hourly");
     lumeo.ok("policy add p* --daily --name pattern");
 
-    var said = lumeo.ok("volume rename photos pics");
+    var said = lumeo.ok("volume rename photos pics --keep-references");
     assertThat(said).contains("warning: policy 'photos' ").doesNotContain("pattern");
 
     lumeo.environment.remove("LUMEO_DIR");
@@ -95,7 +95,7 @@ class PolicyEditingTest {
         """
             .formatted(directory, selection));
 
-    var said = lumeo.ok("volume rename here:vg/home house");
+    var said = lumeo.ok("volume rename here:vg/home house --keep-references");
 
     assertThat(said).contains("warning: policy 'mine' ").doesNotContain("policy set");
     lumeo.ok(said.substring(said.indexOf("policy show")).strip());

@@ -81,7 +81,7 @@ class UnconfiguredWorkflowsTest {
       return ScriptedCommandRunner.success("./note\0f\0\0");
     }
     if (line.contains("cp -a")) {
-      copiedOut.add(line.substring(line.indexOf("cp -a")));
+      copiedOut.add(line.substring(line.lastIndexOf("restore ./")));
       return ScriptedCommandRunner.success("");
     }
     if (line.matches("test -e .*/note|test -O /var/admin/restored-wednesday .*")) {
@@ -136,7 +136,8 @@ class UnconfiguredWorkflowsTest {
     lumeo.ok("snapshot restore photos@monday --file note --to /srv/back");
     assertThat(copiedOut)
         .containsExactly(
-            "cp -a -- ./note /var/admin/restored-tuesday", "cp -a -- ./note /srv/back");
+            "restore ./note /var/admin/restored-tuesday/note false",
+            "restore ./note /srv/back/note false");
 
     var monday = LocalDate.ofInstant(lumeo.now, ZoneId.systemDefault()).minusDays(2);
     assertThat(lumeo.ok("snapshot hold photos@" + monday)).contains("is vg/photos@monday");

@@ -83,7 +83,8 @@ record BackupEndpoints(StorageSystemRegistry systems) implements EndpointGroup {
   /// A request to back up now.
   ///
   /// @param volume the name or UUID of a volume or snapshot
-  public record BackupRequest(String system, String volume) {}
+  /// @param salvage whether to replace unreadable data by zeroes instead of failing
+  public record BackupRequest(String system, String volume, @Nullable Boolean salvage) {}
 
   /// A new backup.
   ///
@@ -180,7 +181,8 @@ record BackupEndpoints(StorageSystemRegistry systems) implements EndpointGroup {
             .create(
                 repository(call),
                 new StorageAddress(system(call, wanted.system()), wanted.volume()),
-                null);
+                null,
+                Boolean.TRUE.equals(wanted.salvage()));
     return ApiResponse.ok(
         new BackupResult(
             Objects.requireNonNull(done.backup()), done.readBytes(), done.sentBytes()));

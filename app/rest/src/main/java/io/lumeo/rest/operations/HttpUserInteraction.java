@@ -6,6 +6,7 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.CallerIdentity;
 import io.lumeo.http.RequestContext;
+import io.lumeo.http.UserRole;
 import io.lumeo.service.CloseableProgressMonitor;
 import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.UserInteraction;
@@ -53,6 +54,11 @@ public record HttpUserInteraction(
                   + " an administrator for access")
               .formatted(HumanFormat.sanitize(snapshot), caller.name()));
     }
+  }
+
+  @Override
+  public boolean isAdministrator() {
+    return call.caller().role().includes(UserRole.ADMINISTRATOR);
   }
 
   /// Only the owner's token proves it: any administrator can create the owner's login link.

@@ -9,7 +9,6 @@ import io.lumeo.http.ApiResponse;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.HttpBodyType;
 import io.lumeo.http.RequestContext;
-import io.lumeo.http.UserRole;
 import io.lumeo.rest.EndpointGroup;
 import io.lumeo.service.policy.PolicyService;
 import io.lumeo.service.server.StorageSystemRegistry;
@@ -55,9 +54,8 @@ record PolicyChangeEndpoints(StorageSystemRegistry systems, PolicyEndpoints poli
       throw new StorageException.InvalidArgument(
           "a policy's id identifies its snapshots and cannot be changed; change its title instead");
     }
-    boolean isAdministrator = call.caller().role().includes(UserRole.ADMINISTRATOR);
-    service(call, wanted.system())
-        .change(id, volumes(wanted), wanted.change(), isAdministrator, "");
+
+    service(call, wanted.system()).change(id, volumes(wanted), wanted.change(), "");
     return ApiResponse.ok(policies.view(call, id));
   }
 

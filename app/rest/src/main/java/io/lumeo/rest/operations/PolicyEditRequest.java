@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
 /// @param keep the number of latest snapshots to keep
 /// @param retention the retention counts, instead of `keep`
 /// @param backups named repositories to back up to, in addition to the present ones
+/// @param together whether to snapshot and recover the volumes at one point in time; the default if
+///   several are named
 public record PolicyEditRequest(
     @Nullable String id,
     @Nullable String title,
@@ -27,7 +29,8 @@ public record PolicyEditRequest(
     @Nullable Integer keep,
     PolicyView.@Nullable RetentionView retention,
     @Nullable Boolean paused,
-    List<String> backups) {
+    List<String> backups,
+    @Nullable Boolean together) {
 
   public PolicyEditRequest {
     if (keep != null && retention != null) {
@@ -59,6 +62,6 @@ public record PolicyEditRequest(
       counts.put("deletedVolumes", days == 0 ? "never" : days + "d");
     }
     return new PolicyChange(
-        List.of(), schedule, zone, title, keep, counts, paused, backups, List.of());
+        List.of(), schedule, zone, title, keep, counts, paused, backups, List.of(), together);
   }
 }

@@ -1,13 +1,11 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.block.StorageException;
 import io.lumeo.copies.backup.ScrubMode;
 import io.lumeo.copies.backup.ScrubReport;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.HttpBodyType;
 import io.lumeo.http.RequestContext;
-import io.lumeo.http.UserRole;
 import io.lumeo.rest.EndpointGroup;
 import io.lumeo.service.backup.ScrubService;
 import io.lumeo.service.server.StorageSystemRegistry;
@@ -42,11 +40,7 @@ record ScrubEndpoints(StorageSystemRegistry systems) implements EndpointGroup {
   private ApiResponse scrub(RequestContext call) throws StorageSystemException, IOException {
     var wanted = call.body(PoolScrubRequest.class);
     var mode = Objects.requireNonNullElse(wanted.mode(), ScrubMode.CHECK);
-    if ((mode == ScrubMode.REPAIR_COPIES || mode == ScrubMode.ACCEPT)
-        && call.caller().role() != UserRole.ADMINISTRATOR) {
-      throw new StorageException.Denied(
-          "only an administrator may accept damage or repair its copies; use the mode 'check' or 'repair'");
-    }
+
     return ApiResponse.ok(
         new ScrubService(HttpUserInteraction.context(systems, call))
             .scrub(

@@ -58,7 +58,8 @@ final class SnapshotEndpoints implements EndpointGroup {
   ///
   /// @param system a configured one
   /// @param pool a thin pool of it; null for the only one
-  public record CopyRequest(String system, @Nullable String pool) {}
+  /// @param salvage whether a copy replaces unreadable data by zeroes instead of failing
+  public record CopyRequest(String system, @Nullable String pool, @Nullable Boolean salvage) {}
 
   @Override
   public List<ApiRoute> routes() {
@@ -131,7 +132,15 @@ final class SnapshotEndpoints implements EndpointGroup {
 
   private ApiResponse copy(RequestContext call) throws StorageSystemException, IOException {
     var copies = new SnapshotCopyService(context(call), copying);
-    return toResponse("snapshot.copy", copies.copy(ref(call), destination(call), null).results());
+    return toResponse(
+        "snapshot.copy",
+        copies
+            .copy(
+                ref(call),
+                destination(call),
+                null,
+                Boolean.TRUE.equals(call.body(CopyRequest.class).salvage()))
+            .results());
   }
 
   private ApiResponse compare(RequestContext call) throws StorageSystemException, IOException {

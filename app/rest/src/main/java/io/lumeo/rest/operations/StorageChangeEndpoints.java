@@ -95,6 +95,12 @@ record StorageChangeEndpoints(StorageSystemRegistry systems) implements Endpoint
             "returns a volume's unused blocks to the pool",
             (context, call) -> new VolumeService(context).trim(ref(call))),
         change(
+            "POST",
+            StorageSystemEndpoints.SYSTEM + "/pools/{pool}/clear-errors",
+            "resets the error counts of a pool's disk",
+            (context, call) ->
+                new PoolService(context).clearErrors(address(call, call.pathParam("pool")))),
+        change(
                 "POST",
                 VOLUME + "/detach",
                 "takes a volume from another machine that has attached it",
@@ -274,7 +280,7 @@ record StorageChangeEndpoints(StorageSystemRegistry systems) implements Endpoint
     var volumes = new VolumeService(context);
     var wanted = call.body(VolumeUpdateRequest.class);
     if (wanted.name() != null) {
-      return volumes.rename(ref(call), wanted.name());
+      return volumes.rename(ref(call), wanted.name(), true);
     }
     if (wanted.sizeBytes() != null) {
       var direction =

@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
 /// @param thresholds for data usage; null if being full is harmless, as in a volume group
 /// @param options a thin pool's settings; null for a volume group
 /// @param volumeOptions the `options` that new volumes accept
+/// @param ioErrors null if the system does not count the errors of its disks
 public record StoragePoolView(
     String name,
     String path,
@@ -59,7 +60,8 @@ public record StoragePoolView(
     @Nullable UsageThresholds metadataThresholds,
     List<StorageCapability> capabilities,
     Pool.@Nullable Options options,
-    List<VolumeOption> volumeOptions) {
+    List<VolumeOption> volumeOptions,
+    Pool.@Nullable IoErrors ioErrors) {
 
   static StoragePoolView of(
       Inventory inventory, Pool pool, HealthOverview statuses, RemedyCommandTarget commands) {
@@ -96,6 +98,7 @@ public record StoragePoolView(
         pool.isThin() && metadata != null ? statuses.poolMetadata() : null,
         pool.capabilities().stream().sorted().toList(),
         pool.options(),
-        pool.traits().volumeOptions());
+        pool.traits().volumeOptions(),
+        pool.ioErrors());
   }
 }

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.Locale;
 import java.util.function.DoubleToIntFunction;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /// Formats sizes, percentages, durations and untrusted names for display. Thread-safe.
 public final class HumanFormat {
@@ -96,6 +97,14 @@ public final class HumanFormat {
   public static String sanitize(String text) {
     var clean = text.replaceAll("[^\\x20-\\x7e]", "?");
     return clean.length() <= MAX_TEXT_LENGTH ? clean : clean.substring(0, MAX_TEXT_LENGTH) + "…";
+  }
+
+  /// Makes text safe for a terminal without losing any of it, for what a user must approve.
+  /// Everything but printable ASCII becomes `<U+001B>`.
+  public static String escape(String text) {
+    return text.codePoints()
+        .mapToObj(c -> c >= ' ' && c <= '~' ? Character.toString(c) : "<U+%04X>".formatted(c))
+        .collect(Collectors.joining());
   }
 
   /// Quotes the text as one shell argument, if necessary.

@@ -30,7 +30,7 @@ public final class NbdServerCredentials implements Supplier<SSLContext> {
   private static final System.Logger LOG = System.getLogger(NbdServerCredentials.class.getName());
   private static final Duration RETRY_PAUSE = Duration.ofSeconds(5);
 
-  private final NbdServerDirectory directory;
+  private volatile NbdServerDirectory directory;
   private final List<String> names;
   private final Issuer issuer;
   private final InstantSource clock;
@@ -66,6 +66,11 @@ public final class NbdServerCredentials implements Supplier<SSLContext> {
         .daemon()
         .name("nbd-host-name")
         .start(() -> qualifiedNames = NbdServerNames.qualified());
+  }
+
+  /// Continues with a copy of the directory.
+  public void moveTo(NbdServerDirectory copy) {
+    directory = copy;
   }
 
   /// Returns the current context.

@@ -63,6 +63,8 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
           Change.SetErrorIfNoSpace _,
           Change.SetPoolOptions _,
           Change.SendPoolMessage _,
+          Change.ClearErrors _,
+          Change.ResolveDamage _,
           Change.Maintain _ ->
           throw new Unsupported(
               "change '%s' is not supported on a cluster".formatted(change.kind()));

@@ -3,6 +3,7 @@ package io.lumeo.lvm.inspection;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.filesystem.UntrustedFileCopy;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.inspection.PrivateMount.MountFailedException;
 import io.lumeo.lvm.inspection.SnapshotFileReader.FileNode;
@@ -178,7 +179,7 @@ public final class FileSystemContentVerifier {
     } else if (download != null) {
       download(check, matches.getFirst(), download);
     } else {
-      copyOut(check, matches.getFirst(), target);
+      copyOut(check, matches.getFirst(), target, request.keepsPrivileges());
     }
   }
 
@@ -192,7 +193,8 @@ public final class FileSystemContentVerifier {
         .collect(Collectors.joining(" or "));
   }
 
-  private void copyOut(String check, Match match, Path target) throws StorageSystemException {
+  private void copyOut(String check, Match match, Path target, boolean keepsPrivileges)
+      throws StorageSystemException {
     var copy = target.resolve(match.node().name()).toString();
     if (!match.node().isRegular() && !match.node().isDirectory()) {
       // A copied device node would give access to a device of the host.
@@ -204,9 +206,14 @@ public final class FileSystemContentVerifier {
       addFailure(check, "%s already exists; choose another directory".formatted(copy));
     } else {
       try {
-        var result = match.files().copy(match.node(), target);
+        var result = match.files().copy(match.node(), target, keepsPrivileges);
         if (result.succeeded()) {
           results.add(new CheckOutcome(check, true, copy));
+          if (!result.stdout().isEmpty()) {
+            results.add(
+                new CheckOutcome(
+                    SnapshotInspectionReport.PRIVILEGES, true, UntrustedFileCopy.DROPPED));
+          }
           copied.add(copy);
         } else {
           addFailure(check, HumanFormat.sanitize(result.errorLine()));

@@ -3,6 +3,7 @@ package io.lumeo.lvm.inspection;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.filesystem.UntrustedFileCopy;
 import io.lumeo.lvm.inspection.PrivateMount.MountFailedException;
 import io.lumeo.lvm.plan.LvmPlanStep;
 import io.lumeo.storage.StorageSystemException;
@@ -177,9 +178,10 @@ final class SnapshotFileReader {
   }
 
   /// Copies it into a directory of the host. Links in a directory stay links.
-  CommandResult copy(FileNode file, Path directory)
+  CommandResult copy(FileNode file, Path directory, boolean keepsPrivileges)
       throws StorageSystemException, MountFailedException {
-    return run(List.of("cp", "-a", "--", file.path(), directory.toString()));
+    return run(
+        UntrustedFileCopy.command(file.path(), directory.resolve(file.name()), keepsPrivileges));
   }
 
   /// Streams a regular file to a local file.

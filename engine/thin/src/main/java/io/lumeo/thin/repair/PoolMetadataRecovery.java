@@ -218,8 +218,11 @@ public final class PoolMetadataRecovery implements Closeable {
     }
     installAction =
         blank == null
-            ? _ -> rename(staging.path(), target, kept)
-            : monitor -> copy(staging, blank, monitor);
+            ? _ -> rename(staging.path(), target, kept, losses)
+            : monitor -> {
+              losses.record();
+              copy(staging, blank, monitor);
+            };
     return new PoolMetadataRecoveryReport(
         check.deviceCount(),
         check.dataBlocksUsed(),
@@ -263,7 +266,8 @@ public final class PoolMetadataRecovery implements Closeable {
   }
 
   /// Also saves the catalog, because opening the pool removes lost volumes from it.
-  private void rename(Path staging, Path target, @Nullable Path kept) throws IOException {
+  private void rename(Path staging, Path target, @Nullable Path kept, RepairLossCollector losses)
+      throws IOException {
     if (into == null) {
       copyPermissions(kept == null ? files.data() : target, staging);
     }
@@ -283,6 +287,7 @@ public final class PoolMetadataRecovery implements Closeable {
       Files.createLink(kept, target);
       VolumeCatalog.syncDirectory(kept);
     }
+    losses.record();
     Files.move(staging, target, StandardCopyOption.ATOMIC_MOVE);
     VolumeCatalog.syncDirectory(target);
   }

@@ -318,7 +318,8 @@ final class PoolMetadataRepairer {
       try {
         node = reader.read(block, bounds, readAhead);
       } catch (IOException _) {
-        losses.addUnmapped(id, bounds.begin(), bounds.end()); // checking the old file shows why
+        losses.addUnmapped(
+            id, bounds.begin(), bounds.end(), block); // checking the old file shows why
         return;
       }
       if (node.isLeaf) {
@@ -342,7 +343,7 @@ final class PoolMetadataRepairer {
           latestTime = Math.max(latestTime, BlockMapping.time(old.values[i]));
         }
         if (valid < old.lengths[i]) {
-          losses.addUnmapped(id, old.keys[i] + valid, old.keys[i] + old.lengths[i]);
+          losses.addUnmapped(id, old.keys[i] + valid, old.keys[i] + old.lengths[i], old.block);
         }
       }
       for (var leaf : entries.finish()) {

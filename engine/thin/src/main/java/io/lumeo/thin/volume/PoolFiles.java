@@ -40,6 +40,12 @@ public record PoolFiles(Path metadata, Path data, Path catalog) {
     return new PoolFiles(metadata, data, elsewhere);
   }
 
+  /// The file of the [disk errors][io.lumeo.thin.disk.DiskErrorLog], which exists only if there are
+  /// any.
+  public Path errorLog() {
+    return catalog.resolveSibling(catalog.getFileName() + ".errors");
+  }
+
   /// Opens the metadata or data file. In a pool's own directory it applies the checks of
   /// [TrustedDirectory]. Explicitly named files may be symbolic links, such as `/dev/vg/lv`.
   ///
@@ -52,6 +58,10 @@ public record PoolFiles(Path metadata, Path data, Path catalog) {
     try (var dir = TrustedDirectory.openParentOf(file)) {
       return dir.openDevice(String.valueOf(file.getFileName()), access);
     } catch (NoSuchFileException _) {
+      if (file.equals(metadata)
+          && PoolMoveRecord.settle(metadata.toAbsolutePath().resolveSibling(""))) {
+        return open(file, access);
+      }
       if (file.equals(metadata) && hasLostMetadata()) {
         throw new StorageException.NotFound(
             "cannot open %s: no such file, although the pool's data file exists".formatted(file),

@@ -2,6 +2,7 @@ package io.lumeo.thin.volume;
 
 import io.lumeo.thin.ThinDeviceId;
 import java.time.Instant;
+import java.util.List;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 /// @param createdAt the creation time, or null for a device created outside Lumeo
 /// @param quotaBytes the limit on its mapped bytes, or null for no limit
 /// @param externalOrigin the path of a read-only device or file that backs unmapped blocks, or null
+/// @param restoredUuid the UUID of the volume that it was recovered from; null if its UUID is
+///   derived
+/// @param lostRanges the damage that metadata repairs have left
 public record ThinVolume(
     String name,
     ThinDeviceId id,
@@ -24,7 +28,42 @@ public record ThinVolume(
     @Nullable Instant createdAt,
     SortedSet<String> tags,
     @Nullable Long quotaBytes,
-    @Nullable String externalOrigin) {
+    @Nullable String externalOrigin,
+    @Nullable String restoredUuid,
+    List<LostRange> lostRanges) {
+
+  /// Drops the lost ranges beyond the end.
+  public ThinVolume {
+    lostRanges =
+        lostRanges.isEmpty()
+            ? List.of()
+            : LostRange.subtract(lostRanges, sizeBytes, Long.MAX_VALUE);
+  }
+
+  /// An undamaged volume with a derived UUID.
+  public ThinVolume(
+      String name,
+      ThinDeviceId id,
+      long sizeBytes,
+      Kind kind,
+      @Nullable String origin,
+      @Nullable Instant createdAt,
+      SortedSet<String> tags,
+      @Nullable Long quotaBytes,
+      @Nullable String externalOrigin) {
+    this(
+        name,
+        id,
+        sizeBytes,
+        kind,
+        origin,
+        createdAt,
+        tags,
+        quotaBytes,
+        externalOrigin,
+        null,
+        List.of());
+  }
 
   /// The type of a volume, set at creation or by freezing.
   public enum Kind {
@@ -43,35 +82,121 @@ public record ThinVolume(
   /// Returns a copy of kind [Kind#SNAPSHOT].
   ThinVolume asSnapshot() {
     return new ThinVolume(
-        name, id, sizeBytes, Kind.SNAPSHOT, origin, createdAt, tags, quotaBytes, externalOrigin);
+        name,
+        id,
+        sizeBytes,
+        Kind.SNAPSHOT,
+        origin,
+        createdAt,
+        tags,
+        quotaBytes,
+        externalOrigin,
+        restoredUuid,
+        lostRanges);
   }
 
   ThinVolume withName(String other) {
     return new ThinVolume(
-        other, id, sizeBytes, kind, origin, createdAt, tags, quotaBytes, externalOrigin);
+        other,
+        id,
+        sizeBytes,
+        kind,
+        origin,
+        createdAt,
+        tags,
+        quotaBytes,
+        externalOrigin,
+        restoredUuid,
+        lostRanges);
   }
 
   ThinVolume withSize(long otherBytes) {
     return new ThinVolume(
-        name, id, otherBytes, kind, origin, createdAt, tags, quotaBytes, externalOrigin);
+        name,
+        id,
+        otherBytes,
+        kind,
+        origin,
+        createdAt,
+        tags,
+        quotaBytes,
+        externalOrigin,
+        restoredUuid,
+        lostRanges);
   }
 
   ThinVolume withOrigin(@Nullable String other) {
     return new ThinVolume(
-        name, id, sizeBytes, kind, other, createdAt, tags, quotaBytes, externalOrigin);
+        name,
+        id,
+        sizeBytes,
+        kind,
+        other,
+        createdAt,
+        tags,
+        quotaBytes,
+        externalOrigin,
+        restoredUuid,
+        lostRanges);
   }
 
   ThinVolume withTags(SortedSet<String> others) {
     return new ThinVolume(
-        name, id, sizeBytes, kind, origin, createdAt, others, quotaBytes, externalOrigin);
+        name,
+        id,
+        sizeBytes,
+        kind,
+        origin,
+        createdAt,
+        others,
+        quotaBytes,
+        externalOrigin,
+        restoredUuid,
+        lostRanges);
   }
 
   ThinVolume withQuota(@Nullable Long otherBytes) {
     return new ThinVolume(
-        name, id, sizeBytes, kind, origin, createdAt, tags, otherBytes, externalOrigin);
+        name,
+        id,
+        sizeBytes,
+        kind,
+        origin,
+        createdAt,
+        tags,
+        otherBytes,
+        externalOrigin,
+        restoredUuid,
+        lostRanges);
   }
 
   ThinVolume withExternalOrigin(@Nullable String other) {
-    return new ThinVolume(name, id, sizeBytes, kind, origin, createdAt, tags, quotaBytes, other);
+    return new ThinVolume(
+        name,
+        id,
+        sizeBytes,
+        kind,
+        origin,
+        createdAt,
+        tags,
+        quotaBytes,
+        other,
+        restoredUuid,
+        lostRanges);
+  }
+
+  ThinVolume withLostRanges(List<LostRange> others) {
+    return new ThinVolume(
+        name,
+        id,
+        sizeBytes,
+        kind,
+        origin,
+        createdAt,
+        tags,
+        quotaBytes,
+        externalOrigin,
+        restoredUuid,
+        others);
   }
 }

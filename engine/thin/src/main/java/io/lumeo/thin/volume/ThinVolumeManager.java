@@ -15,6 +15,8 @@ import io.lumeo.thin.ThinDeviceDetails;
 import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.ThinDeviceUsage;
 import io.lumeo.thin.ThinPool;
+import io.lumeo.thin.disk.DiskErrorLog;
+import io.lumeo.thin.disk.PoolDisk;
 import io.lumeo.thin.metadata.PoolMetadata;
 import io.lumeo.thin.repair.OfflineMetadataTools;
 import io.lumeo.thin.repair.PoolMetadataCheckReport;
@@ -38,12 +40,15 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe. Changes to the set of volumes are serialized; I/O is not.
 public final class ThinVolumeManager implements Closeable {
   private static final System.Logger LOG = System.getLogger(ThinVolumeManager.class.getName());
-  private final PoolFiles files;
-  private final BlockDevice metadataFile;
-  private final BlockDevice dataFile;
-  private final ThinPool pool;
-  private final VolumeCatalog catalog;
-  private final VolumeRegistry registry;
+  // A PoolMove works on these.
+  final PoolDisk metadataFile;
+  final PoolDisk dataFile;
+  final ThinPool pool;
+  final VolumeCatalog catalog;
+  final VolumeRegistry registry;
+  volatile PoolFiles files;
+
+  private final VolumeDamageManager damage;
   private final VolumeCreator creator;
   private final VolumeDeleter deleter;
   private final VolumeRollback rollback;
@@ -86,8 +91,9 @@ public final class ThinVolumeManager implements Closeable {
 
   private ThinVolumeManager(
       PoolFiles files,
-      BlockDevice metadataFile,
-      BlockDevice dataFile,
+      PoolDisk metadataFile,
+      PoolDisk dataFile,
+      DiskErrorLog errors,
       ThinPool pool,
       VolumeCatalog catalog,
       PoolClock clock) {
@@ -102,6 +108,7 @@ public final class ThinVolumeManager implements Closeable {
     rollback = new VolumeRollback(pool, catalog, clock, registry, deleter);
     resizer = new VolumeResizer(pool, registry);
     comparer = new SnapshotComparer(registry);
+    damage = new VolumeDamageManager(pool, registry, errors);
     pool.beforeFirstCommit(catalog::removeShutdownRecord);
   }
 
@@ -206,15 +213,21 @@ public final class ThinVolumeManager implements Closeable {
 
   private static ThinVolumeManager open(
       PoolFiles files,
-      BlockDevice metadata,
-      BlockDevice data,
+      BlockDevice metadataDevice,
+      BlockDevice dataDevice,
       @Nullable PoolOptions options,
       PoolClock clock,
       PoolProgressMonitor reclaimProgress)
       throws IOException {
     var opened = new ArrayList<Closeable>();
     try {
-      PoolMetadata.readSuperblock(metadata, options == null || !options.readOnly());
+      var superblock =
+          PoolMetadata.readSuperblock(metadataDevice, options == null || !options.readOnly());
+      var errors =
+          DiskErrorLog.open(
+              files.errorLog(), (long) superblock.dataBlockSectors() * BlockDevice.SECTOR_BYTES);
+      var metadata = new PoolDisk(metadataDevice, errors, false);
+      var data = new PoolDisk(dataDevice, errors, true);
       var catalog = register(opened, VolumeCatalog.open(files.catalog()));
       var pool =
           register(
@@ -223,7 +236,7 @@ public final class ThinVolumeManager implements Closeable {
       if (!pool.options().readOnly()) {
         tryAllocate(metadata);
       }
-      var volumes = new ThinVolumeManager(files, metadata, data, pool, catalog, clock);
+      var volumes = new ThinVolumeManager(files, metadata, data, errors, pool, catalog, clock);
       volumes.registry.reconcile();
       if (pool.mode() == PoolMode.WRITE) {
         volumes.reclaim(reclaimProgress);
@@ -249,6 +262,7 @@ public final class ThinVolumeManager implements Closeable {
     try (var _ = registry.lock();
         metadataFile;
         dataFile;
+        var _ = damage.errors();
         catalog;
         registry) {
       pool.close();
@@ -279,6 +293,11 @@ public final class ThinVolumeManager implements Closeable {
   /// Returns the pool's file paths.
   public PoolFiles files() {
     return files;
+  }
+
+  /// Returns the pool's disk errors and damage.
+  public VolumeDamageManager damage() {
+    return damage;
   }
 
   /// Returns the pool's uuid, which survives renaming and moving its files.
@@ -546,7 +565,7 @@ public final class ThinVolumeManager implements Closeable {
   /// @throws StorageException.NotFound if an origin does not exist
   /// @throws StorageException.AlreadyExists if a name is taken or repeated
   public List<ThinVolume> createSnapshots(List<SnapshotRequest> requests) throws IOException {
-    return creator.createFromOrigins(requests, ThinVolume.Kind.SNAPSHOT, null);
+    return creator.createFromOrigins(requests, ThinVolume.Kind.SNAPSHOT, null, null);
   }
 
   /// Creates a writable volume with the current content of `origin`, usually a snapshot.
@@ -554,18 +573,23 @@ public final class ThinVolumeManager implements Closeable {
   /// @throws StorageException.NotFound if the origin does not exist
   /// @throws StorageException.AlreadyExists if the name is taken
   public ThinVolume createClone(String name, String origin, Set<String> tags) throws IOException {
-    return createClone(name, get(origin).id(), tags, null);
+    return createClone(name, get(origin).id(), tags, null, null);
   }
 
   /// Clones the volume with this id.
   ///
   /// @param quotaBytes the limit on the clone's mapped bytes, or null to inherit the origin's
+  /// @param uuid the UUID of a lost volume that the clone replaces, or null
   /// @throws StorageException.NotFound if the origin does not exist
   /// @throws StorageException.AlreadyExists if the name is taken
   public ThinVolume createClone(
-      String name, ThinDeviceId origin, Set<String> tags, @Nullable Long quotaBytes)
+      String name,
+      ThinDeviceId origin,
+      Set<String> tags,
+      @Nullable Long quotaBytes,
+      @Nullable String uuid)
       throws IOException {
-    return creator.createClone(name, origin, tags, quotaBytes);
+    return creator.createClone(name, origin, tags, quotaBytes, uuid);
   }
 
   /// Permanently converts a volume into a read-only snapshot. It can still be cloned. Durable on

@@ -42,6 +42,8 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -120,7 +122,7 @@ public final class VolumeCatalog implements Closeable {
   /// @param snapshotTime the device's snapshot time if it was committed
   public record PendingRollback(Entry entry, int snapshotTime) {}
 
-  private final Path file;
+  private Path file;
   private final Map<ThinDeviceId, Entry> entries = new LinkedHashMap<>();
   private final List<Consumer<ThinVolume>> watchers = new ArrayList<>();
 
@@ -412,8 +414,12 @@ public final class VolumeCatalog implements Closeable {
     return uuid;
   }
 
-  /// Derived from the pool's uuid, the thin id and the creation time. Thread-safe.
+  /// Unless it is restored, derived from the pool's uuid, the thin id and the creation time.
+  /// Thread-safe.
   String uuid(ThinVolume volume) {
+    if (volume.restoredUuid() != null) {
+      return volume.restoredUuid();
+    }
     var created = Objects.toString(volume.createdAt(), "");
     return nameBasedUuid(uuid + " " + volume.id().value() + " " + created).toString();
   }
@@ -427,7 +433,8 @@ public final class VolumeCatalog implements Closeable {
     return dataBlockBytes;
   }
 
-  long changeCount() {
+  /// The number of changes over the pool's lifetime.
+  public long changeCount() {
     return changeCount;
   }
 
@@ -485,6 +492,44 @@ public final class VolumeCatalog implements Closeable {
   void setOptions(PoolOptions changed) throws IOException {
     write(List.of(format(changed, changeCount + 1)));
     options = changed;
+  }
+
+  /// Continues in another file, which has the [#compacted] content.
+  synchronized void moveTo(Path target) throws IOException {
+    file = target;
+    end = compacted(List.of()).length;
+    lines = 2 + liveLines();
+    shutdownRecord = null;
+    needsRewrite = false;
+    try (var _ = channel) {
+      channel = null;
+    }
+  }
+
+  /// Adds lost ranges to a volume. A device without an entry cannot have any.
+  ///
+  /// @throws IOException if the file cannot be written
+  public void recordLosses(ThinDeviceId id, List<LostRange> added) throws IOException {
+    var entry = entries.get(id);
+    if (entry != null) {
+      var fresh = added;
+      for (var known : entry.volume.lostRanges()) {
+        fresh = LostRange.subtract(fresh, known.begin(), known.end());
+      }
+      var all = Stream.concat(entry.volume.lostRanges().stream(), fresh.stream()).toList();
+      var damaged =
+          new Entry(
+              entry.volume.withLostRanges(all),
+              entry.transactionId,
+              entry.creationTime,
+              entry.originId);
+      var rollback = rollbacks.get(id);
+      if (rollback == null) {
+        put(List.of(damaged));
+      } else {
+        put(damaged, rollback);
+      }
+    }
   }
 
   /// Writes the first records of a new pool, including its unique uuid.
@@ -666,6 +711,19 @@ public final class VolumeCatalog implements Closeable {
 
   /// Writes the live records and `more` to a temporary file, and renames it over the catalog.
   private void rewrite(List<String> more) throws IOException {
+    var bytes = compacted(more);
+    var fresh = replaceFile(bytes);
+    close();
+    channel = fresh;
+    end = bytes.length;
+    lines = 2 + liveLines() + more.size();
+    needsRewrite = true; // until its name is durable
+    syncDirectory(file);
+    needsRewrite = false;
+  }
+
+  /// The content of a file with the live records and `more`.
+  byte[] compacted(List<String> more) {
     int live = liveLines();
     var before = format(options, changeCount - live);
     var text = new StringBuilder(line(HEADER)).append(line(before));
@@ -673,15 +731,7 @@ public final class VolumeCatalog implements Closeable {
     rollbacks.values().forEach(rollback -> text.append(line(format(rollback))));
     deletions.forEach(id -> text.append(line("delete " + id)));
     more.forEach(record -> text.append(line(record)));
-    var bytes = text.toString().getBytes(StandardCharsets.UTF_8);
-    var fresh = replaceFile(bytes);
-    close();
-    channel = fresh;
-    end = bytes.length;
-    lines = 2 + live + more.size();
-    needsRewrite = true; // until its name is durable
-    syncDirectory(file);
-    needsRewrite = false;
+    return text.toString().getBytes(StandardCharsets.UTF_8);
   }
 
   /// Returns the new file, open for writing.
@@ -776,6 +826,14 @@ public final class VolumeCatalog implements Closeable {
     putIfPresent(fields, "created", volume.createdAt());
     putIfPresent(fields, "quota", volume.quotaBytes());
     putIfPresent(fields, "external", volume.externalOrigin());
+    putIfPresent(fields, "uuid", volume.restoredUuid());
+    if (!volume.lostRanges().isEmpty()) {
+      fields.put(
+          "lost",
+          volume.lostRanges().stream()
+              .map(range -> range.begin() + ":" + range.end() + ":" + range.source())
+              .collect(Collectors.joining(",")));
+    }
     if (!volume.tags().isEmpty()) {
       fields.put("tags", String.join(",", volume.tags()));
     }
@@ -795,13 +853,26 @@ public final class VolumeCatalog implements Closeable {
             created == null ? null : Instant.parse(created),
             tags(fields.get("tags")),
             quota == null ? null : Long.valueOf(quota),
-            fields.get("external"));
+            fields.get("external"),
+            fields.get("uuid"),
+            lostRanges(fields.get("lost")));
     var originId = fields.get("origin-id");
     return new Entry(
         volume,
         Long.parseLong(required(fields, "transaction")),
         Integer.parseInt(required(fields, "time")),
         originId == null ? null : new ThinDeviceId(Integer.parseInt(originId)));
+  }
+
+  private static List<LostRange> lostRanges(@Nullable String joined) {
+    return joined == null
+        ? List.of()
+        : Stream.of(joined.split(",", -1))
+            .map(range -> range.split(":", -1))
+            .map(parts ->
+                new LostRange(
+                    Long.parseLong(parts[0]), Long.parseLong(parts[1]), Long.parseLong(parts[2])))
+            .toList();
   }
 
   private static SortedSet<String> tags(@Nullable String joined) {

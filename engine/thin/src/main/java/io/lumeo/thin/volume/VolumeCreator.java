@@ -55,7 +55,9 @@ final class VolumeCreator {
                   clock.now(),
                   Collections.emptySortedSet(),
                   null,
-                  from.externalOrigin());
+                  from.externalOrigin(),
+                  null,
+                  from.lostRanges());
           catalog.put(List.of(registry.entry(created, origin)));
         }
         case ThinPoolMessage.Delete(var id) -> {
@@ -141,20 +143,29 @@ final class VolumeCreator {
   }
 
   ThinVolume createClone(
-      String name, ThinDeviceId origin, Set<String> tags, @Nullable Long quotaBytes)
+      String name,
+      ThinDeviceId origin,
+      Set<String> tags,
+      @Nullable Long quotaBytes,
+      @Nullable String uuid)
       throws IOException {
     VolumeValidator.checkQuota(quotaBytes);
     var request = new ThinVolumeManager.SnapshotRequest(name, origin, tags);
-    return createFromOrigins(List.of(request), ThinVolume.Kind.CLONE, quotaBytes).getFirst();
+    return createFromOrigins(List.of(request), ThinVolume.Kind.CLONE, quotaBytes, uuid).getFirst();
   }
 
   List<ThinVolume> createFromOrigins(
       List<ThinVolumeManager.SnapshotRequest> requests,
       ThinVolume.Kind kind,
-      @Nullable Long quotaBytes)
+      @Nullable Long quotaBytes,
+      @Nullable String uuid)
       throws IOException {
     try (var _ = registry.lock()) {
       registry.requireWritable();
+      if (uuid != null && registry.list().stream().map(catalog::uuid).anyMatch(uuid::equals)) {
+        throw new StorageException.AlreadyExists(
+            "a volume with the UUID %s already exists".formatted(uuid));
+      }
       var requested = new HashSet<String>();
       for (var request : requests) {
         registry.checkNameAvailable(request.name());
@@ -187,7 +198,9 @@ final class VolumeCreator {
                 kind == ThinVolume.Kind.CLONE && quotaBytes == null
                     ? origin.quotaBytes()
                     : quotaBytes,
-                origin.externalOrigin());
+                origin.externalOrigin(),
+                uuid,
+                origin.lostRanges());
         created.add(volume);
         pairs.add(new ThinPool.SnapshotPair(volume.id(), origin.id()));
       }

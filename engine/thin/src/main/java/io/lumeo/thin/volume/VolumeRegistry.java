@@ -363,7 +363,21 @@ public final class VolumeRegistry implements Closeable {
           pool.openDevice(
               volume.id(), volume.sizeBytes(), volume.isSnapshot(), externalOrigin(volume));
       pool.setQuota(volume.id(), quotaBlocks(volume));
+      if (!volume.lostRanges().isEmpty()) {
+        device.setUnmapListener((begin, end) -> forgetLost(id, begin, end));
+      }
       return device;
+    }
+  }
+
+  /// Removes the bytes `[begin, end)` from a volume's lost ranges.
+  void forgetLost(ThinDeviceId id, long begin, long end) throws IOException {
+    try (var _ = lock()) {
+      var before = requireVolume(id);
+      var rest = LostRange.subtract(before.lostRanges(), begin, end);
+      if (!rest.equals(before.lostRanges())) {
+        update(before, volume -> volume.withLostRanges(rest));
+      }
     }
   }
 

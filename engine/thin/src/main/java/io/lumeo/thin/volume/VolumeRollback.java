@@ -48,7 +48,11 @@ final class VolumeRollback {
       }
       registry.resolveRollbacks();
       var externalOrigin = registry.externalOrigin(source);
-      var after = target.withSize(source.sizeBytes()).withExternalOrigin(source.externalOrigin());
+      var after =
+          target
+              .withSize(source.sizeBytes())
+              .withExternalOrigin(source.externalOrigin())
+              .withLostRanges(source.lostRanges());
       rollBackContent(target, after, source.id(), externalOrigin);
       catalog.putInMemory(registry.entry(after)); // applies even if the catalog cannot be written
       return registry.update(target, _ -> after);

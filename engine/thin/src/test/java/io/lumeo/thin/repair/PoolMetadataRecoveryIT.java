@@ -81,6 +81,7 @@ class PoolMetadataRecoveryIT {
     long end = image.u64(root, image.key(2));
     wipe(image.u64(root, image.value(root, 1, 8)));
     var damaged = Files.readAllBytes(files.metadata());
+    var catalog = Files.readAllBytes(files.catalog());
 
     var report = repair(0, 0);
 
@@ -91,8 +92,7 @@ class PoolMetadataRecoveryIT {
             new DataLoss(
                 "monday", 1, DataLoss.Kind.UNMAPPED, begin * BLOCK, (end - begin) * BLOCK));
     assertThat(Files.readAllBytes(directory.resolve("pool.meta.damaged"))).isEqualTo(damaged);
-    assertThat(directory.resolve("pool.meta.damaged.catalog"))
-        .hasSameBinaryContentAs(files.catalog());
+    assertThat(directory.resolve("pool.meta.damaged.catalog")).hasBinaryContent(catalog);
     try (var volumes = ThinVolumeManager.open(files, null)) {
       for (long block = 1; block < WRITTEN; block++) {
         assertThat(read(volumes, "db", block)).isEqualTo(block >= begin && block < end ? 0 : 1);

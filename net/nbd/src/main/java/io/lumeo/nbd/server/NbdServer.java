@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
@@ -51,7 +52,7 @@ public final class NbdServer implements Closeable {
   private final NbdExportProvider exports;
   private final NbdServerContext resources;
   private final NbdWriterRegistry writers;
-  private final List<NbdListener> listeners = new ArrayList<>();
+  private final List<NbdListener> listeners = new CopyOnWriteArrayList<>();
   private final Map<String, NbdExportCounters> counters = new ConcurrentHashMap<>();
   private final Set<NbdConnection> connections = ConcurrentHashMap.newKeySet();
   private final LongAdder accepted = new LongAdder();
@@ -195,6 +196,20 @@ public final class NbdServer implements Closeable {
   /// Returns the bound addresses with their actual ports, in the configured order.
   public List<SocketAddress> addresses() {
     return listeners.stream().map(NbdListener::address).toList();
+  }
+
+  /// Listens on another [shared][Builder#listenShared] socket instead of one. Clients stay
+  /// connected.
+  ///
+  /// @throws IOException if the new socket cannot be created; the old one then stays
+  public void moveSocket(UnixDomainSocketAddress from, UnixDomainSocketAddress to)
+      throws IOException {
+    var old = listeners.stream().filter(listener -> listener.address().equals(from)).toList();
+    var fresh = NbdListener.open(to, true);
+    listeners.add(fresh);
+    serve(fresh, null);
+    listeners.removeAll(old);
+    old.forEach(NbdListener::close);
   }
 
   /// Returns the counters since the start.

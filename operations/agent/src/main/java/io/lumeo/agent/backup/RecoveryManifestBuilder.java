@@ -4,18 +4,22 @@ import io.lumeo.agent.ManagedHost;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
+import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.copies.backup.RecoveryManifest;
 import io.lumeo.copies.backup.VolumeBackup;
 import io.lumeo.filesystem.FstabFile;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.IoExceptionMapper;
+import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.VolumeGrant;
 import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -30,13 +34,16 @@ import java.util.stream.Collectors;
 /// @param configuration empty if none covers the system
 public record RecoveryManifestBuilder(
     ManagedHost host, Optional<Configuration> configuration, FstabFile fstab) {
+  private static final String NBD_CERTIFICATES = "nbd-tls";
+
   /// Builds the manifest.
   ///
   /// @param backedUp the UUID of the volume in the backup. Only its options are read, since each
   ///   costs a request
   /// @param repository the address that the backup goes to
   /// @throws StorageSystemException if the system or a file cannot be read
-  public RecoveryManifest build(Inventory inventory, String backedUp, String repository)
+  public RecoveryManifest build(
+      Inventory inventory, String backedUp, String repository, BackupCatalog.Contents catalog)
       throws StorageSystemException {
     try {
       var file = configuration.flatMap(Configuration::file).filter(Files::exists);
@@ -53,21 +60,84 @@ public record RecoveryManifestBuilder(
                 VolumeBackup.historyOf(volume),
                 volume.name(),
                 volume.tags().stream()
-                    .filter(VolumeTags::isSetByUser)
+                    .filter(VolumeTags::isRestorable)
                     .collect(Collectors.toCollection(TreeSet::new)),
                 volume.attributes().quotaBytes(),
                 volume.uuid().equals(backedUp) ? options(inventory, volume) : Map.of(),
                 mounts.stream()
-                    .filter(entry -> mounts(entry, inventory, volume))
+                    .filter(entry -> mounts(entry, host, inventory, volume))
                     .map(entry ->
                         new RecoveryManifest.PersistentMount(entry.target(), entry.options()))
-                    .toList()));
+                    .toList(),
+                ancestors(inventory, volume)));
       }
       return new RecoveryManifest(
-          host.name(), repository, volumes, file.map(Path::toString).orElse(null), texts);
+          host.name(),
+          repository,
+          volumes,
+          file.map(Path::toString).orElse(null),
+          texts,
+          machine(inventory, catalog));
     } catch (IOException e) {
       throw IoExceptionMapper.map("read the configuration for the backup", e);
     }
+  }
+
+  private static List<String> ancestors(Inventory inventory, Volume volume) {
+    var line = new LinkedHashSet<String>();
+    for (var uuid = volume.origin(); uuid != null && line.add(uuid); ) {
+      uuid = inventory.volume(uuid).map(Volume::origin).orElse(null);
+    }
+    return List.copyOf(line);
+  }
+
+  private RecoveryManifest.MachineProperties machine(
+      Inventory inventory, BackupCatalog.Contents catalog) {
+    var pool = inventory.pools().getFirst();
+    return new RecoveryManifest.MachineProperties(
+        inventory.pools().stream()
+                .filter(Pool::isThin)
+                .mapToLong(one -> one.data().usedBytes())
+                .sum()
+            + LastBackupRecorder.liveVolumes(inventory).stream()
+                .filter(volume -> volume.attributes().externalOrigin() != null)
+                .mapToLong(Volume::sizeBytes)
+                .sum(),
+        pool.dataFile() == null || pool.options() == null
+            ? null
+            : new RecoveryManifest.PoolProperties(pool.unitBytes(), pool.options()),
+        catalog.pending().isCopy(),
+        omitted(inventory));
+  }
+
+  private List<String> omitted(Inventory inventory) {
+    var omitted = new LinkedHashSet<String>();
+    if (host.settings()
+        .location()
+        .selectingDirectory()
+        .filter(directory -> Files.exists(directory.resolve(NBD_CERTIFICATES)))
+        .isPresent()) {
+      omitted.add("the certificate authority for NBD; remote clients need new credentials");
+    }
+    for (var volume : inventory.volumes()) {
+      if (volume.isSnapshot()) {
+        continue;
+      }
+      VolumeTags.trashedNameIn(volume.tags())
+          .ifPresent(name -> omitted.add(name + ", which was in the trash"));
+      VolumeGrant.in(volume.tags()).stream()
+          .filter(grant -> grant.key() != null)
+          .forEach(grant ->
+              omitted.add(
+                  "the access of %s to %s; grant it again"
+                      .formatted(grant.grantee(), volume.name())));
+      if (volume.attributes().externalOrigin() != null) {
+        omitted.add(
+            "the external origin of %s, whose data becomes part of the volume"
+                .formatted(volume.name()));
+      }
+    }
+    return List.copyOf(omitted);
   }
 
   /// A driver reports the option `min-replicas` as the detail `minReplicas`.
@@ -89,7 +159,9 @@ public record RecoveryManifestBuilder(
     return options;
   }
 
-  private boolean mounts(FstabFile.Entry entry, Inventory inventory, Volume volume) {
+  /// Whether a line of fstab mounts a volume.
+  public static boolean mounts(
+      FstabFile.Entry entry, ManagedHost host, Inventory inventory, Volume volume) {
     int colon = entry.source().lastIndexOf(':');
     var system = entry.source().substring(0, Math.max(0, colon));
     var location = host.settings().location();

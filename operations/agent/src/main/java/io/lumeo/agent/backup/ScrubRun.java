@@ -12,6 +12,7 @@ import io.lumeo.copies.backup.ScrubMode;
 import io.lumeo.copies.backup.ScrubReport;
 import io.lumeo.copies.objects.RateLimiter;
 import io.lumeo.copies.restic.ResticRepository;
+import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.PlanOutcome;
@@ -33,7 +34,15 @@ public record ScrubRun(
   /// @throws StorageSystemException if the catalog or the host cannot be read
   public List<RepositorySettings> repositories(List<RepositorySettings> configured)
       throws StorageSystemException {
-    var inventory = host.system().basicInventory();
+    return repositories(configured, catalog, host.system().basicInventory());
+  }
+
+  /// As [#repositories(List)], for an inventory.
+  ///
+  /// @throws StorageSystemException if the catalog cannot be read
+  public static List<RepositorySettings> repositories(
+      List<RepositorySettings> configured, BackupCatalog catalog, Inventory inventory)
+      throws StorageSystemException {
     var byAddress = new LinkedHashMap<String, RepositorySettings>();
     configured.forEach(one -> byAddress.putIfAbsent(one.address(), one));
     catalog.read().lastBackups().stream()

@@ -61,6 +61,8 @@ final class AuditVerbMapper {
       case Change.SetErrorIfNoSpace c -> verb("pool.set", c.pool());
       case Change.SetAutoExtend c -> verb("pool.set", c.pool());
       case Change.SetPoolOptions c -> verb("pool.set", c.pool());
+      case Change.ClearErrors c -> verb("pool.clear-errors", c.pool());
+      case Change.ResolveDamage c -> verb("pool.scrub", c.volume());
       case Change.SendPoolMessage c -> verb("pool.message", c.pool());
       case Change.RestoreGroupMetadata c -> verb("pool.restore", c.group());
       case Change.Maintain c -> verb("pool.maintain", c.target());

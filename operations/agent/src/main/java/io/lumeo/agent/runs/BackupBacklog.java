@@ -2,6 +2,7 @@ package io.lumeo.agent.runs;
 
 import io.lumeo.configuration.settings.BackupSettings;
 import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.copies.backup.BackupGroup;
 import io.lumeo.copies.backup.SnapshotUploader;
 import io.lumeo.copies.backup.VolumeBackup;
 import io.lumeo.copies.objects.ObjectLockRequest;
@@ -22,7 +23,9 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -131,7 +134,11 @@ record BackupBacklog(BackupDestination destination) {
                     period));
     var options =
         new SnapshotUploader.UploadOptions(
-            snapshot.name(), settings().id(), retention.orElse(null));
+            snapshot.name(),
+            settings().id(),
+            retention.orElse(null),
+            null,
+            groupOf(snapshot).orElse(null));
     var done =
         destination
             .run()
@@ -146,6 +153,18 @@ record BackupBacklog(BackupDestination destination) {
     moveBase(inventory, snapshot);
     onDone.accept(
         inventory.displayNameOf(snapshot), BackupRun.summarize(destination.repository(), done));
+  }
+
+  private Optional<BackupGroup> groupOf(Volume snapshot) {
+    return Optional.ofNullable(SnapshotTags.run(snapshot.tags()))
+        .flatMap(run ->
+            SnapshotTags.groupSize(snapshot.tags())
+                .map(size ->
+                    new BackupGroup(
+                        SnapshotUploader.hostOf(destination.context().system()),
+                        settings().id(),
+                        run.scheduledAt(),
+                        size)));
   }
 
   /// The snapshot's own hold goes last, so that an interruption repeats these steps.
@@ -200,10 +219,11 @@ record BackupBacklog(BackupDestination destination) {
     return wanted;
   }
 
-  private List<VolumeBackup> expire(List<VolumeBackup> backups)
-      throws StorageSystemException, IOException {
+  /// The backups that retention deletes, if it is applied to each series.
+  private List<VolumeBackup> deletions(
+      List<VolumeBackup> backups, Function<VolumeBackup, String> series) {
     var misdated =
-        backups.stream().collect(Collectors.groupingBy(VolumeBackup::history)).values().stream()
+        backups.stream().collect(Collectors.groupingBy(series)).values().stream()
             .flatMap(all -> VolumeBackup.timeline(all).misdatedNewest().stream())
             .map(VolumeBackup::id)
             .collect(Collectors.toSet());
@@ -211,14 +231,34 @@ record BackupBacklog(BackupDestination destination) {
         plan(
                 backups.stream()
                     .map(backup ->
-                        candidate(backup.id(), backup.history(), backup.takenAt())
+                        candidate(backup.id(), series.apply(backup), backup.takenAt())
                             .markedIfMisdated(misdated))
                     .toList())
             .deletions()
             .stream()
             .map(RetentionCandidate::uuid)
             .collect(Collectors.toSet());
-    var expired = backups.stream().filter(backup -> deletions.contains(backup.id())).toList();
+    return backups.stream().filter(backup -> deletions.contains(backup.id())).toList();
+  }
+
+  /// Complete groups are a series of their own, in which no incomplete one can displace them.
+  private Set<BackupGroup> keptGroups() throws StorageSystemException {
+    var catalog = BackupDestination.catalog(destination.context()).read();
+    var groups =
+        BackupGroup.completeIn(destination.backups(backup -> !catalog.isDamaged(backup.id())));
+    var kept = new HashSet<>(groups.keySet());
+    deletions(groups.values().stream().map(List::getFirst).toList(), VolumeBackup::host)
+        .forEach(backup -> kept.remove(backup.group()));
+    return kept;
+  }
+
+  private List<VolumeBackup> expire(List<VolumeBackup> backups)
+      throws StorageSystemException, IOException {
+    var expired = new ArrayList<>(deletions(backups, VolumeBackup::history));
+    if (expired.stream().anyMatch(backup -> backup.group() != null)) {
+      var kept = keptGroups();
+      expired.removeIf(backup -> kept.contains(backup.group()));
+    }
     if (!expired.isEmpty()) {
       var repository = destination.repository();
       var title =

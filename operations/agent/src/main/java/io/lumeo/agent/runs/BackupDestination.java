@@ -80,6 +80,7 @@ final class BackupDestination implements AutoCloseable {
   /// Never creates the repository: an empty directory may be a disk that is not mounted.
   RepositorySession session() throws StorageSystemException {
     if (session == null) {
+      catalog(context).read().pending().checkPolicy(policy.id());
       session =
           new RepositorySession(
               settings.repository(),

@@ -52,7 +52,11 @@ public record BackupRun(SnapshotCopyRun audit, Optional<Configuration> configura
           var uploader = new SnapshotUploader(host.system(), inventory, snapshot, repository);
           var manifest =
               new RecoveryManifestBuilder(host, configuration, FstabFile.SYSTEM)
-                  .build(inventory, SnapshotCopier.originOf(snapshot), session.address());
+                  .build(
+                      inventory,
+                      SnapshotCopier.originOf(snapshot),
+                      session.address(),
+                      session.catalog().read());
           return upload(uploader, inventory, snapshot, session, manifest, options, progress);
         },
         done -> "%s %s".formatted(name, summarize(repository, done)));
@@ -84,6 +88,11 @@ public record BackupRun(SnapshotCopyRun audit, Optional<Configuration> configura
       throws StorageSystemException {
     var backups = session.list().backups();
     var catalog = session.catalog().read();
+    var history = VolumeBackup.historyOf(inventory, snapshot);
+    if (backups.stream()
+        .anyMatch(backup -> backup.history().equals(history) && !catalog.owns(backup.version()))) {
+      catalog.pending().checkVolume(history);
+    }
     var existing =
         backups.stream()
             .filter(backup ->

@@ -123,6 +123,7 @@ public final class BackupScheduler {
           times.add(backUp(destination, inventory));
           var verification =
               new RecurringHostJob(RecurringHostJob.Kind.BACKUP_VERIFICATION, settings.id());
+
           if (!destination.volumes(inventory).isEmpty()
               || context.history().firstSeen(verification, context.name()).isPresent()) {
             times.addAll(maintain(destination, inventory));

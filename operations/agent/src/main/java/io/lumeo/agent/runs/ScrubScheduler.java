@@ -22,8 +22,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/// Scrubs those pools of one host that have backups. It never repairs. A scrub that is missed,
-/// interrupted or unable to compare anything stays due. Not thread-safe.
+/// Scrubs the Lumeo pools of one host, and its other pools that have backups. It never repairs. A
+/// scrub that is missed, interrupted or unable to compare anything stays due. Not thread-safe.
 public final class ScrubScheduler {
   private static final System.Logger LOG = System.getLogger(ScrubScheduler.class.getName());
 
@@ -45,8 +45,9 @@ public final class ScrubScheduler {
     for (var pool : inventory.pools()) {
       if (isWanted()
           && pool.supports(StorageCapability.SCRUB)
-          && inventory.volumesStoredIn(pool).stream()
-              .anyMatch(volume -> VolumeTags.lastBackupIn(volume.tags()).isPresent())) {
+          && (pool.ioErrors() != null
+              || inventory.volumesStoredIn(pool).stream()
+                  .anyMatch(volume -> VolumeTags.lastBackupIn(volume.tags()).isPresent()))) {
         times.add(runIfDue(pool));
       }
     }

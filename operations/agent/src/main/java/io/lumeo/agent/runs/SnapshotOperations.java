@@ -78,11 +78,20 @@ public record SnapshotOperations(
       Volume snapshot,
       List<String> files,
       Path directory,
+      boolean keepsPrivileges,
       ProgressMonitor progress)
       throws StorageSystemException, IOException {
     var request =
         new SnapshotInspectionRequest(
-            snapshot.uuid(), false, List.of(), Map.of(), files, directory);
+            snapshot.uuid(),
+            false,
+            List.of(),
+            Map.of(),
+            files,
+            directory,
+            null,
+            null,
+            keepsPrivileges);
     var description =
         "%s out of %s to %s".formatted(String.join(", ", files), snapshot.name(), directory);
     return copyOut(host, request, description, progress);

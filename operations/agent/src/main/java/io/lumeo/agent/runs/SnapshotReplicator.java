@@ -226,6 +226,7 @@ public final class SnapshotReplicator {
     private Instant copyUnlessLocked() throws StorageSystemException, IOException {
       var migration = VolumeMigration.of(policy.settings()).orElse(null);
       if (migration == null) {
+        BackupDestination.catalog(context).read().pending().checkPolicy(policy.id());
         return copyOldest(resolveTarget());
       }
       var name = MigrationLocks.ofCopying(migration);

@@ -1597,6 +1597,7 @@ class SnapshotSchedulerTest {
                     snapshot,
                     List.of("/etc/passwd"),
                     Path.of("/tmp/out"),
+                    false,
                     ProgressMonitor.none())
                 .copied())
         .containsExactly("/tmp/out/passwd");
@@ -1624,14 +1625,14 @@ class SnapshotSchedulerTest {
             fixture.changes().dryRun(true), fixture.recorder(), "uid:0", "local");
     assertThat(
             dry.restoreFiles(
-                    host(), snapshot, List.of("/x"), Path.of("/tmp"), ProgressMonitor.none())
+                    host(), snapshot, List.of("/x"), Path.of("/tmp"), false, ProgressMonitor.none())
                 .copied())
         .isEmpty();
     var gone = system.inventory().volume("vg0/home-as-it-was").orElseThrow();
     system.unreliable(new Random(1), 1, EnumSet.of(InjectedFault.IS_NOT_REACHED));
     assertThatThrownBy(() ->
             restores.restoreFiles(
-                host(), gone, List.of("/x"), Path.of("/tmp"), ProgressMonitor.none()))
+                host(), gone, List.of("/x"), Path.of("/tmp"), false, ProgressMonitor.none()))
         .isInstanceOf(StorageSystemException.Unreachable.class);
     assertThat(fixture.results("snapshot.copy-out"))
         .containsExactly(AuditResult.DONE, AuditResult.DRY_RUN, AuditResult.FAILED);

@@ -35,6 +35,10 @@ public enum Metric {
   THIN_POOL_DISK_USED_RATIO(
       "host vg pool",
       "How full the disk under the pool's files is, relative to their size if that is smaller."),
+  THIN_POOL_IO_ERRORS_TOTAL(
+      Type.COUNTER,
+      "host vg pool op",
+      "Failed reads, writes and flushes of the disk under a Lumeo pool, since they were cleared."),
   THIN_POOL_METADATA_NEEDED_BYTES(
       "host vg pool", "Projected metadata usage when the pool's data is full at its current size."),
   THIN_POOL_CHUNK_SIZE_BYTES("host vg pool", "Allocation unit of the pool."),

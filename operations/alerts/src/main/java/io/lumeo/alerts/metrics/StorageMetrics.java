@@ -281,6 +281,16 @@ public final class StorageMetrics {
     if (metadata != null) {
       addSample(Metric.THIN_POOL_METADATA_CAPACITY_BYTES, labels, metadata.sizeBytes());
     }
+    var errors = pool.ioErrors();
+    if (errors != null) {
+      new TreeMap<>(
+              Map.of("read", errors.reads(), "write", errors.writes(), "flush", errors.flushes()))
+          .forEach((operation, count) -> {
+            var all = new LinkedHashMap<>(labels);
+            all.put("op", operation);
+            addSample(Metric.THIN_POOL_IO_ERRORS_TOTAL, all, count);
+          });
+    }
     pool.fullestDisk()
         .map(disk ->
             Metric.THIN_POOL_DISK_USED_RATIO

@@ -56,6 +56,19 @@ public record YamlEditor(ConfigSourceFile source) {
     }
   }
 
+  /// Creates a file with a list of one mapping.
+  ///
+  /// @param comment its first line
+  /// @throws StorageSystemException.Refused if the item would not read back unchanged
+  public static YamlEditor ofList(String file, String comment, String key, Map<String, Object> item)
+      throws StorageSystemException.Refused {
+    return new YamlEditor(new ConfigSourceFile(file, entry(key, List.of())))
+        .verified(
+            "%s\n%s:\n  - %s\n".formatted(comment, flow(key), String.join("\n    ", entries(item))),
+            List.of(key),
+            items -> asList(items).add(plain(item)));
+  }
+
   /// The data at a path, with scalars as strings; empty if there is none.
   public Optional<Object> get(List<Object> path) {
     return copy(path).map(YamlEditor::plain);
@@ -83,9 +96,7 @@ public record YamlEditor(ConfigSourceFile source) {
     var parent = collection(parentPath);
     var old = parent.child(key);
     var text =
-        old.isPresent()
-            ? replaced(parent, old.get(), value)
-            : added(parent, key + ": " + flow(value), "");
+        old.isPresent() ? replaced(parent, old.get(), value) : added(parent, entry(key, value), "");
     return verified(text, parentPath, map -> asMap(map).put(key, plain(value)));
   }
 
@@ -152,9 +163,12 @@ public record YamlEditor(ConfigSourceFile source) {
     return end < 0 ? source.text().length() : end;
   }
 
-  /// The entries of a mapping, one line each.
-  public static List<String> entries(Map<?, ?> map) {
-    return map.entrySet().stream().map(e -> e.getKey() + ": " + flow(e.getValue())).toList();
+  private static List<String> entries(Map<String, Object> map) {
+    return map.entrySet().stream().map(e -> entry(e.getKey(), e.getValue())).toList();
+  }
+
+  private static String entry(String key, Object value) {
+    return flow(key) + ": " + flow(value);
   }
 
   private Node collection(List<Object> path) throws StorageSystemException.Refused {

@@ -5,7 +5,9 @@ import static io.lumeo.alerts.AlertTemplates.oneLine;
 import io.lumeo.alerts.AlertText;
 import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.MessageCatalog;
 import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.Severity;
 import java.util.ArrayList;
@@ -49,14 +51,18 @@ public final class HealthCheckFormatter {
 
   /// The problem and its figures, on one line.
   public static String headline(Problem problem) {
-    return oneLine(
-        BuiltInAlertRules.of(problem.code()).isChecked() ? problem.detail() : problem.title());
+    return oneLine(isDescribedByDetail(problem) ? problem.detail() : problem.title());
   }
 
   /// The consequence, and the cause unless the [#headline] gives it.
   public static String consequence(Problem problem) {
-    var rule = BuiltInAlertRules.of(problem.code());
-    return rule.meaning() + (rule.isChecked() ? "" : oneLine(AlertText.reasonSentence(problem)));
+    return MessageCatalog.meaning(problem.code())
+        + (isDescribedByDetail(problem) ? "" : oneLine(AlertText.reasonSentence(problem)));
+  }
+
+  private static boolean isDescribedByDetail(Problem problem) {
+    return problem.code().category() == ProblemCode.Category.DOCTOR
+        || BuiltInAlertRules.of(problem.code()).isChecked();
   }
 
   /// `1 critical, 2 warnings, 0 notes`.

@@ -12,6 +12,7 @@ import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.DamageMark;
+import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.NbdCertificateCheck;
 import io.lumeo.storage.health.ProblemCollector;
@@ -47,6 +48,7 @@ record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
             .collect(Collectors.groupingBy(volume -> String.valueOf(volume.origin())));
     inventory.pools().forEach(this::checkSnapshotAdmission);
     inventory.pools().forEach(this::checkDamage);
+    inventory.pools().forEach(this::checkIoErrors);
     NbdCertificateCheck.ofClients(inventory).forEach(problems::add);
     for (var volume : inventory.volumes()) {
       if (volume.kind() != Volume.Kind.CLASSIC_SNAPSHOT) {
@@ -83,7 +85,7 @@ record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
     var damaged =
         advisor.inventory().volumesStoredIn(pool).stream()
             .filter(volume ->
-                volume.pool().equals(pool.uuid()) && !DamageMark.in(volume.tags()).isEmpty())
+                volume.pool().equals(pool.uuid()) && !VolumeDamage.rangesOf(volume).isEmpty())
             .sorted(Comparator.comparing(Volume::isSnapshot))
             .toList();
     if (damaged.isEmpty()) {
@@ -106,9 +108,7 @@ record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
             .limit(MAX_NAMES)
             .map(volume ->
                 "%s is damaged at %s"
-                    .formatted(
-                        name(volume),
-                        DamageMark.describe(DamageMark.ranges(DamageMark.in(volume.tags())))))
+                    .formatted(name(volume), DamageMark.describe(VolumeDamage.rangesOf(volume))))
             .collect(
                 Collectors.joining(
                     "; ",
@@ -117,6 +117,26 @@ record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
                         ? "; and %d more".formatted(damaged.size() - MAX_NAMES)
                         : "")),
         List.of(advisor.targeted(remedy), manual("Check the disk under the pool.")));
+  }
+
+  private void checkIoErrors(Pool pool) {
+    var errors = pool.ioErrors();
+    if (errors != null && !errors.isEmpty()) {
+      var name = advisor.inventory().nameOf(pool);
+      problems.add(
+          ProblemCode.POOL_IO_ERRORS,
+          pool,
+          errors.describe(),
+          Stream.of(
+                  RemedyAction.MOVE_POOL
+                      .of("DIRECTORY")
+                      .withInstruction("Move the pool to another disk: {command}"),
+                  RemedyAction.CLEAR_POOL_ERRORS
+                      .of(name)
+                      .withInstruction("If the disk is healthy, reset the counts: {command}"))
+              .map(advisor::targeted)
+              .toList());
+    }
   }
 
   private void checkHealth(Volume volume) {

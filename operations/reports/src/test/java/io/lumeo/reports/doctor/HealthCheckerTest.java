@@ -243,6 +243,14 @@ class HealthCheckerTest {
                         it, "dataFile", new BackingFile("/p.data", "1", 1L << 40, 3 << 20, 0, 0))),
             "/p.data has only 3 MiB free"),
         row(
+            ProblemCode.POOL_IO_ERRORS,
+            CRITICAL,
+            "vg/pool",
+            host ->
+                host.pool(
+                    it -> JsonRecordMapper.with(it, "ioErrors", new Pool.IoErrors(2, 1, 0, "EIO"))),
+            "2 read, 1 write and 0 flush errors"),
+        row(
             ProblemCode.POOL_METADATA_FULL,
             WARNING,
             "vg/pool",

@@ -129,16 +129,20 @@ public record BackupService(ServiceContext context) {
   /// backup. Creates the repository if there never was one.
   ///
   /// @param retention the Object Lock to set; or null
+  /// @param salvage whether to replace unreadable data by zeroes instead of failing
   /// @throws StorageSystemException if the source does not exist, the repository is missing or
   ///   different, or the backup fails
   /// @throws IOException if the audit log cannot be written
   public BackupReport create(
-      RepositoryOptions options, StorageAddress address, @Nullable ObjectLockRequest retention)
+      RepositoryOptions options,
+      StorageAddress address,
+      @Nullable ObjectLockRequest retention,
+      boolean salvage)
       throws StorageSystemException, IOException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.any(address));
     try (var session = options.open(context, address.system())) {
       return new ManualBackup(context, session, found)
-          .run(retention, context.stateDirectory(address.system()));
+          .run(retention, context.stateDirectory(address.system()), salvage);
     } finally {
       context.refresh(found.host().name());
     }
@@ -227,6 +231,10 @@ public record BackupService(ServiceContext context) {
     try (var session = options.open(context, "")) {
       var listing = session.list();
       var chosen = find(session, listing, names);
+      var pending = session.catalog().read().pending();
+      for (var backup : listing.filter(one -> chosen.containsKey(one.resticId())).backups()) {
+        pending.checkVolume(backup.history());
+      }
       var description = String.join(", ", chosen.values());
       context.confirm(
           "%s in %s will be permanently deleted".formatted(description, listing.repository()));

@@ -7,6 +7,7 @@ import io.lumeo.common.text.YamlWriter;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.configuration.ConfigurationImporter;
+import io.lumeo.configuration.HostAccessSettings;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.copies.backup.RecoveryManifest;
 import io.lumeo.service.config.ConfigurationFile;
@@ -39,6 +40,7 @@ record ConfigurationRecovery(
     Optional<RepositorySpec> credentials,
     Path secrets) {
   private static final String LOCAL = "local";
+  private static final String NEW_POOL = "pool";
 
   /// Plans the import. The target's pool need not exist yet.
   static ConfigurationRecovery plan(
@@ -90,7 +92,7 @@ record ConfigurationRecovery(
     var state = new ConfigurationFile(file).parse(before).state();
     if (!isSystemWide) {
       var there = target.needsPool() ? null : target.open(context);
-      importer.moveSystem(host, there == null ? "*" : there.inventory().nameOf(there.pool()));
+      importer.moveSystem(host, there == null ? NEW_POOL : there.inventory().nameOf(there.pool()));
     }
     importer.moveState(state);
     var secrets = state.resolve("repository-" + session.id().substring(0, 16));
@@ -115,14 +117,18 @@ record ConfigurationRecovery(
     return new ConfigurationFile(file).parse(result.sources()).withFile(file);
   }
 
+  /// The added settings that an administrator must approve.
+  List<String> accessSettings() {
+    return HostAccessSettings.describe(before, result.sources());
+  }
+
   /// The secrets that the user must supply, each with a comment that names its setting.
   List<String> missingSecrets() {
     return result.secrets().entrySet().stream()
         .filter(secret ->
             !secret.getKey().startsWith(secrets.toString())
                 && (secret.getKey().startsWith("env:") || !Files.exists(Path.of(secret.getKey()))))
-        .map(
-            secret -> HumanFormat.sanitize("%s # %s".formatted(secret.getKey(), secret.getValue())))
+        .map(secret -> HumanFormat.escape("%s # %s".formatted(secret.getKey(), secret.getValue())))
         .toList();
   }
 

@@ -30,14 +30,16 @@ public record CopyTargetService(LocalServiceContext context) {
   /// @param name of the copy; null for that of the snapshot
   /// @throws StorageSystemException if the source does not exist or the transfer fails
   /// @throws IOException if the target is invalid or the audit log cannot be written
-  public SnapshotCopyReport copy(StorageAddress source, String target, @Nullable String name)
+  public SnapshotCopyReport copy(
+      StorageAddress source, String target, @Nullable String name, boolean salvage)
       throws StorageSystemException, IOException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.any(source));
 
     rejectImageFile(found, target);
     var retry = RemedyAction.COPY_SNAPSHOT.of(found.name());
     return copies()
-        .copy(found, SnapshotCopyDestination.parse(target, retry, context.locator()), name);
+        .copy(
+            found, SnapshotCopyDestination.parse(target, retry, context.locator()), name, salvage);
   }
 
   /// Compares the copies in a pool with their source snapshots.

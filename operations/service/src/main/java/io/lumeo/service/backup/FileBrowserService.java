@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.filesystem.ExternalToolRunner;
+import io.lumeo.filesystem.UntrustedFileCopy;
 import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.mount.AttachmentService;
@@ -151,9 +152,15 @@ public record FileBrowserService(ServiceContext context, @Nullable Path keyFile)
   /// appears only when it is complete, and replaces nothing. Not for remote callers.
   ///
   /// @param target its new path, or an existing directory to put it in
+  /// @param keepsPrivileges see [UntrustedFileCopy]
   /// @throws StorageSystemException if the snapshot or backup cannot be read
   /// @throws IOException if the caller is not root, the file does not exist, or its new path does
-  public Path restore(FileSource source, @Nullable Integer partition, String path, Path target)
+  public Path restore(
+      FileSource source,
+      @Nullable Integer partition,
+      String path,
+      Path target,
+      boolean keepsPrivileges)
       throws StorageSystemException, IOException {
     var name = Path.of("/", path).normalize().getFileName();
     var result =
@@ -180,17 +187,16 @@ public record FileBrowserService(ServiceContext context, @Nullable Path keyFile)
                 path,
                 file -> {
                   if (!context.dryRun()) {
-                    copy(file, result);
+                    copy(file, result, keepsPrivileges);
                   }
                 }));
     return result;
   }
 
-  /// `cp` keeps hard links, holes, ACLs and extended attributes.
-  private void copy(Path file, Path result) throws IOException {
+  private void copy(Path file, Path result, boolean keepsPrivileges) throws IOException {
     var tools = new ExternalToolRunner();
     var staging = Files.createTempDirectory(result.resolveSibling(""), ".lumeo-restore-");
-    var errors = staging.resolve("errors");
+    var output = staging.resolve("output");
     var copy = staging.resolve("copy");
     try (var _ =
             (Closeable)
@@ -200,20 +206,16 @@ public record FileBrowserService(ServiceContext context, @Nullable Path keyFile)
       var process =
           tools.start(
               "coreutils",
-              new ProcessBuilder(
-                      "cp",
-                      "--archive",
-                      "--no-target-directory",
-                      "--",
-                      file.toString(),
-                      copy.toString())
-                  .redirectError(errors.toFile()));
+              new ProcessBuilder(UntrustedFileCopy.command(file.toString(), copy, keepsPrivileges))
+                  .redirectErrorStream(true)
+                  .redirectOutput(output.toFile()));
       try {
         while (!process.waitFor(Duration.ofMillis(200))
             && !context.requester().stop().isRequested()) {
           progress.report("copy the files", 0, 1);
         }
       } finally {
+        process.descendants().forEach(ProcessHandle::destroyForcibly);
         process.destroyForcibly().waitFor();
       }
       if (context.requester().stop().isRequested()) {
@@ -225,12 +227,15 @@ public record FileBrowserService(ServiceContext context, @Nullable Path keyFile)
                 .formatted(
                     result,
                     HumanFormat.sanitize(
-                        new String(Files.readAllBytes(errors), StandardCharsets.UTF_8)
+                        new String(Files.readAllBytes(output), StandardCharsets.UTF_8)
                             .lines()
                             .findFirst()
                             .orElse("check the free space"))));
       }
       Files.move(copy, result);
+      if (Files.size(output) > 0) {
+        context.warn("restored " + UntrustedFileCopy.DROPPED);
+      }
       tools.runChecked("coreutils", List.of("sync", "--file-system", staging.toString()));
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
@@ -246,6 +251,7 @@ public record FileBrowserService(ServiceContext context, @Nullable Path keyFile)
                 "--file=-",
                 "--sparse",
                 "--numeric-owner",
+                "--mode=ug-s",
                 "--null",
                 "--no-unquote",
                 "--files-from=-")

@@ -9,7 +9,6 @@ import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.copies.backup.BackupListing;
 import io.lumeo.copies.backup.RecoveryManifest;
@@ -19,9 +18,12 @@ import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.backup.MachineRecoveryService.RecoveryOptions;
 import io.lumeo.service.backup.MachineRecoveryService.RecoveryReport;
+import io.lumeo.service.backup.RecoveryPlan.PlannedVolume;
 import io.lumeo.service.client.RunningServerInfo;
+import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.mount.PersistentMounts;
+import io.lumeo.service.pool.NewPoolValidator;
 import io.lumeo.storage.IoExceptionMapper;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
@@ -35,6 +37,8 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -43,7 +47,6 @@ import java.util.Optional;
 import java.util.SequencedSet;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -63,100 +66,197 @@ final class MachineRecovery {
   private final SequencedSet<String> nextSteps = new LinkedHashSet<>();
   private final Map<String, List<VolumeRange>> lost = new TreeMap<>();
 
-  /// The volumes that this run or an earlier one has restored, with their backups.
-  private final Map<Volume, VolumeBackup> restored = new LinkedHashMap<>();
+  /// The volumes that this run or an earlier one has restored, by name.
+  private final Map<String, RestoredVolume> restored = new LinkedHashMap<>();
+
+  private final Set<String> approved = new HashSet<>();
+
+  private record RestoredVolume(Volume volume, VolumeBackup backup) {}
 
   MachineRecovery(
       LocalServiceContext context,
       RepositorySession session,
       SnapshotCopyDestination target,
       RecoveryOptions options)
-      throws StorageSystemException {
+      throws StorageSystemException, IOException {
     this.context = context;
     this.session = session;
     this.target = target;
     this.options = options;
     restore = new VolumeRestore(context, session.repository(), target, options.salvage());
     listing = session.list();
-    selection = RecoverySelection.of(listing, restore, options.cutoff(), options.from());
+    var tags = new HashSet<String>();
+    if (!target.needsPool()) {
+      restore.openTarget().inventory().volumes().stream()
+          .filter(volume -> !VolumeTags.isInTrash(volume.tags()))
+          .forEach(volume -> tags.addAll(volume.tags()));
+    }
+    selection =
+        RecoverySelection.of(
+            listing,
+            restore,
+            options.cutoff(),
+            options.from(),
+            backup -> tags.contains(VolumeTags.restoredFrom(backup.id())));
   }
 
   RecoveryReport run() throws StorageSystemException, IOException {
-    reportOmissions();
-    if (!target.needsPool()) {
-      restore.openTarget();
-    }
+    reportDamage();
+    var plan = plan();
     var preview = planConfiguration();
-    var programs =
-        preview.stream()
-            .flatMap(plan -> plan.result().programs().stream())
-            .map(HumanFormat::sanitize)
-            .toList();
-    var mounts = new ArrayList<String>();
-    selection
-        .volumes()
-        .forEach((name, backup) ->
-            mountsOf(backup)
-                .forEach(mount ->
-                    mounts.add(
-                        HumanFormat.sanitize(
-                            "%s is mounted at %s at boot (%s)"
-                                .formatted(
-                                    name,
-                                    mount.mountPoint(),
-                                    String.join(
-                                        ",", PersistentMounts.userOptions(mount.options())))))));
-    if (!programs.isEmpty() || !mounts.isEmpty()) {
-      Stream.concat(programs.stream(), mounts.stream())
-          .forEach(line -> context.warn("to be installed: " + line));
-      context.confirm(
-          "the settings and mounts above will be installed on this machine (--volumes-only omits them)");
+    var settings = preview.map(ConfigurationRecovery::accessSettings).orElse(List.of());
+    var differences = plan.differences(preview);
+    differences.forEach(line -> context.warn("not restored: " + line));
+    if (!options.adopt() && !options.volumesOnly()) {
+      context.warn("without --adopt this is a rehearsal: the recovered machine makes no backups");
     }
+    checkSpace(plan);
+    approve(Stream.of(settings, plan.mounts(), plan.grants()).flatMap(List::stream).toList());
+
     if (target.needsPool()) {
       results.add(
           context.dryRun()
               ? OperationResult.dryRun(target.system(), "", "create a pool")
-              : target.createPool());
+              : target.createPool(plan.poolSpec()));
     }
-    for (var volume : selection.volumes().entrySet()) {
+    if (!context.dryRun() && !options.volumesOnly()) {
+      recordAdoption(plan, preview);
+    }
+    for (var volume : plan.volumes()) {
       try {
-        results.add(restoreVolume(volume.getKey(), volume.getValue()));
+        results.add(restoreVolume(plan, volume));
       } catch (StorageSystemException.Cancelled | StorageSystemException.Unreachable stop) {
         throw stop;
       } catch (StorageSystemException failure) {
-        fail(volume.getKey(), failure);
+        fail(volume.name(), failure);
       }
     }
+
     if (context.dryRun()) {
-      preview.ifPresent(plan ->
+      preview.ifPresent(added ->
           results.add(
-              OperationResult.dryRun(target.system(), CONFIGURATION, "add " + describe(plan))));
-    } else if (!options.volumesOnly() && !restored.isEmpty()) {
-      install(preview.isPresent() ? planConfiguration() : preview);
+              OperationResult.dryRun(target.system(), CONFIGURATION, "add " + describe(added))));
+    } else {
+      deleteBases(plan);
+      if (!options.volumesOnly() && !restored.isEmpty()) {
+        install(plan, preview.isPresent() ? planConfiguration() : preview);
+      }
     }
     return new RecoveryReport(
         results,
-        programs,
-        mounts,
+        settings,
+        plan.mounts(),
+        plan.grants(),
+        differences,
         Stream.concat(
                 preview.map(ConfigurationRecovery::missingSecrets).orElse(List.of()).stream(),
-                missingKeyFiles())
+                missingKeyFiles(plan))
             .toList(),
         selection.withoutBackup(),
         lost,
         List.copyOf(nextSteps));
   }
 
-  private Stream<String> missingKeyFiles() {
-    return selection.volumes().values().stream()
-        .flatMap(backup -> mountsOf(backup).stream())
+  private RecoveryPlan plan() throws StorageSystemException, IOException {
+    if (target.needsPool()) {
+      return RecoveryPlan.of(selection, restore, Optional.empty(), List.of(), options);
+    }
+    var there = restore.openTarget();
+    selection.volumes().forEach((name, backup) -> findRestored(there, name, backup));
+    return RecoveryPlan.of(
+        selection, restore, Optional.of(there.pool()), otherVolumes(there.host()), options);
+  }
+
+  /// Shows whatever gives access and has not been approved yet, and asks.
+  private void approve(List<String> access) throws IOException {
+    var unseen = access.stream().filter(line -> !approved.contains(line)).toList();
+    if (!unseen.isEmpty()) {
+      unseen.forEach(line -> context.requester().disclose("to be installed: " + line));
+      context.confirm(
+          "the settings, mounts and grants above will be installed on this machine (--volumes-only omits them)");
+      approved.addAll(unseen);
+    }
+  }
+
+  /// Comes first, so that no interruption leaves a rehearsal that can write to the original's
+  /// backups.
+  private void recordAdoption(RecoveryPlan plan, Optional<ConfigurationRecovery> configuration)
+      throws StorageSystemException, IOException {
+    var policies = new ArrayList<String>();
+    if (configuration.isPresent()) {
+      policies.addAll(configuration.get().parse().policyIds());
+      if (!options.adopt()) {
+        policies.removeAll(
+            new ConfigurationFile(configuration.get().file())
+                .parse(configuration.get().before())
+                .policyIds());
+      }
+    }
+    var histories =
+        plan.volumes().stream()
+            .filter(volume ->
+                volume.replacesOriginal()
+                    && (options.adopt() || !restored.containsKey(volume.name())))
+            .map(volume -> volume.backup().history())
+            .toList();
+    new BackupCatalog(stateDirectory(configuration), context::warn)
+        .updatePending(pending ->
+            options.adopt()
+                ? pending.without(policies, histories)
+                : pending.with(policies, histories));
+  }
+
+  private Path stateDirectory(Optional<ConfigurationRecovery> configuration)
+      throws StorageSystemException, IOException {
+    var own = context.stateDirectory(target.system()); // creates that of a new pool, as private
+    return configuration.isPresent() ? configuration.get().parse().state() : own;
+  }
+
+  /// The estimate may be too high, so the administrator can go on. No restore fills the pool.
+  private void checkSpace(RecoveryPlan plan) throws IOException {
+    long neededBytes = plan.neededBytes(volume -> !restored.containsKey(volume.name()));
+    long freeBytes =
+        plan.pool().isPresent()
+            ? plan.pool().get().usableSpace().freeBytes()
+            : NewPoolValidator.freeBytes(
+                StorageAddress.directoryOf(target.system()).orElseThrow(), plan.poolSpec());
+    var total =
+        "about %s of the %s that are free"
+            .formatted(HumanFormat.bytes(neededBytes), HumanFormat.bytes(freeBytes));
+    long mostBytes =
+        plan.volumes().stream()
+            .filter(volume -> !restored.containsKey(volume.name()))
+            .mapToLong(volume -> volume.sharing().ownBytes())
+            .sum();
+    if (neededBytes <= freeBytes && freeBytes < mostBytes) {
+      context.warn(
+          "the volumes should need %s, but up to %s if they share less than before"
+              .formatted(total, HumanFormat.bytes(mostBytes)));
+    }
+    if (neededBytes > freeBytes) {
+      var message = "not all volumes may fit: they need %s".formatted(total);
+      context.confirm(message);
+      if (context.dryRun()) {
+        fail(
+            "",
+            new StorageSystemException.OutOfSpace(
+                message + "; choose a larger disk", neededBytes - freeBytes));
+      }
+    } else if (context.dryRun()) {
+      results.add(OperationResult.dryRun(target.system(), "", "use " + total));
+    }
+  }
+
+  private static Stream<String> missingKeyFiles(RecoveryPlan plan) {
+    return plan.volumes().stream()
+        .flatMap(volume -> volume.mounts().stream())
         .flatMap(mount -> PersistentMounts.keyFileIn(mount.options()).stream())
         .filter(Files::notExists)
-        .map(file -> HumanFormat.sanitize(file.toString()))
+        .map(file -> HumanFormat.escape(file.toString()))
         .distinct();
   }
 
-  private void reportOmissions() {
+  private void reportDamage() {
     listing
         .unreadable()
         .values()
@@ -165,17 +265,14 @@ final class MachineRecovery {
                 "",
                 new StorageSystemException.Damaged(
                     message + "; it may be a newer backup of one of these volumes")));
-    if (!selection.withoutBackup().isEmpty()) {
-      context.warn(
-          "these volumes are not restored, because the repository has no backup of them: "
-              + String.join(", ", selection.withoutBackup()));
-    }
     selection
-        .deleted()
+        .inconsistent()
         .forEach(backup ->
-            context.warn(
-                "not restored, because it had been deleted: %s; its last backup is %s"
-                    .formatted(backup.volume(), backup.shortId())));
+            fail(
+                backup.volume(),
+                new StorageSystemException.Damaged(
+                    "the volumes of its group have no backups from one point in time, so %s may not match the others; check the application's data"
+                        .formatted(describe(backup)))));
     if (selection.manifest().isEmpty()) {
       fail(
           CONFIGURATION,
@@ -208,54 +305,48 @@ final class MachineRecovery {
     }
   }
 
-  private OperationResult restoreVolume(String name, VolumeBackup backup)
+  private OperationResult restoreVolume(RecoveryPlan plan, PlannedVolume volume)
       throws StorageSystemException, IOException {
+    var name = volume.name();
+    var backup = volume.backup();
     var dryRun =
         OperationResult.dryRun(
             target.system(),
             name,
             "restore %s, up to %s"
-                .formatted(describe(backup), HumanFormat.bytes(backup.dataBytes())));
+                .formatted(describe(backup), HumanFormat.bytes(volume.sharing().ownBytes())));
     if (target.needsPool()) {
       return dryRun;
     }
-    var there = restore.openTarget();
-    var earlier = findRestored(there, name, backup);
-    if (earlier.isPresent()) {
+    var earlier = restored.get(name);
+    if (earlier != null) {
       return OperationResult.done(
-          target.system(), name, "already restored from " + describe(earlier.get()));
+          target.system(), name, "already restored from " + describe(earlier.backup()));
     }
+    var there = restore.openTarget();
     VolumeRestore.volumeName(there, backup, name);
     if (context.dryRun()) {
       return dryRun;
     }
     context.warn(
         "restoring %s (%d of %d)"
-            .formatted(
-                name, selection.volumes().headMap(name).size() + 1, selection.volumes().size()));
+            .formatted(name, plan.volumes().indexOf(volume) + 1, plan.volumes().size()));
     try (var workspace = context.workspace(context.findConfiguration(target.system()))) {
       var run = new SnapshotCopyRun(workspace.changes(), workspace.recorder(), context.author());
-      var downloaded = restore.download(run, backup, there);
+      var downloaded =
+          restore.download(
+              run,
+              backup,
+              there,
+              downloader ->
+                  downloader.forRecovery(baseOf(volume).flatMap(there.inventory()::volume)));
       var snapshot = downloaded.snapshot();
       if (!downloaded.lost().isEmpty()) {
         lost.put(name, downloaded.lost());
       }
-      // Only the volume's own backup has its options.
-      var own =
-          there.pool().traits().volumeOptions().isEmpty()
-              ? Optional.<RecoveryManifest>empty()
-              : restore.manifest(backup);
       restore.createVolume(
-          run,
-          there,
-          backup,
-          snapshot,
-          name,
-          own.flatMap(all -> all.propertiesOf(backup)).or(() -> selection.propertiesOf(backup)));
+          run, there, plan.creation(volume, snapshot.volume()), volume.properties());
       findRestored(restore.openTarget(), name, backup);
-      if (!snapshot.unchanged()) {
-        deleteSnapshot(run, there, snapshot);
-      }
       return VolumeRestore.resultOf(
           target.system(),
           name,
@@ -269,51 +360,74 @@ final class MachineRecovery {
     }
   }
 
-  /// No policy would ever free its space.
-  private void deleteSnapshot(
-      SnapshotCopyRun run, SnapshotCopyTarget there, SnapshotCopyResult snapshot) {
-    try {
-      run.applier().applyOrThrow(there.host().system(), new Change.Delete(snapshot.volume()));
-    } catch (StorageSystemException failure) {
-      context.warn("snapshot %s was kept: %s".formatted(snapshot.name(), failure.getMessage()));
+  /// The UUID of the snapshot that a volume starts from.
+  private Optional<String> baseOf(PlannedVolume volume) {
+    return volume
+        .sharing()
+        .base()
+        .flatMap(base ->
+            restored.values().stream()
+                .filter(other -> other.backup().history().equals(base.history()))
+                .findFirst())
+        .map(other -> other.volume().origin());
+  }
+
+  /// No policy would ever free their space. Those that a repetition needs stay.
+  private void deleteBases(RecoveryPlan plan) throws StorageSystemException, IOException {
+    var there = restore.openTarget();
+    var bases =
+        restored.values().stream()
+            .map(one -> one.volume().origin())
+            .collect(Collectors.toCollection(HashSet::new));
+    plan.volumes().stream()
+        .filter(volume -> !restored.containsKey(volume.name()))
+        .forEach(volume -> baseOf(volume).ifPresent(bases::remove));
+    try (var workspace = context.workspace(context.findConfiguration(target.system()))) {
+      for (var snapshot : there.inventory().volumes()) {
+        try {
+          if (bases.contains(snapshot.uuid())
+              && snapshot.tags().contains(VolumeTags.RECOVERY_BASE)) {
+            workspace
+                .changes()
+                .change(
+                    there.host().system(), context.author(), new Change.Delete(snapshot.uuid()));
+          }
+        } catch (StorageSystemException failure) {
+          context.warn("snapshot %s was kept: %s".formatted(snapshot.name(), failure.getMessage()));
+        }
+      }
     }
   }
 
-  /// Records the volume if it has been restored, and returns its backup. The original may have made
-  /// a newer one since.
-  private Optional<VolumeBackup> findRestored(
-      SnapshotCopyTarget there, String name, VolumeBackup wanted) {
+  /// Records the volume if it has been restored. The original may have made a newer backup since,
+  /// but a group must stay at one point in time.
+  private void findRestored(SnapshotCopyTarget there, String name, VolumeBackup wanted) {
     for (var volume : there.inventory().volumes()) {
       if (volume.name().equals(name)
           && volume.pool().equals(there.pool().uuid())
           && !volume.isSnapshot()) {
-        var source =
-            selection.ancestors().stream()
-                .filter(backup -> volume.tags().contains(VolumeTags.restoredFrom(backup.id())))
-                .filter(backup ->
-                    options.cutoff().equals(Instant.MAX)
-                        ? backup.history().equals(wanted.history())
-                        : backup.equals(wanted))
-                .findFirst();
-        source.ifPresent(backup -> restored.put(volume, backup));
-        return source;
+        selection.ancestors().stream()
+            .filter(backup -> volume.tags().contains(VolumeTags.restoredFrom(backup.id())))
+            .filter(backup ->
+                (options.cutoff().equals(Instant.MAX) && wanted.group() == null)
+                    ? backup.history().equals(wanted.history())
+                    : backup.id().equals(wanted.id()))
+            .findFirst()
+            .ifPresent(backup -> restored.put(name, new RestoredVolume(volume, backup)));
       }
     }
-    return Optional.empty();
   }
 
-  private void install(Optional<ConfigurationRecovery> configuration)
+  private void install(RecoveryPlan plan, Optional<ConfigurationRecovery> configuration)
       throws StorageSystemException, IOException {
+    approve(configuration.map(ConfigurationRecovery::accessSettings).orElse(List.of()));
     var host = context.open(target.system()).host();
     var directory =
         host.settings()
             .location()
             .selectingDirectory()
             .map(path -> path.toAbsolutePath().normalize());
-    var state =
-        configuration.isPresent()
-            ? configuration.get().parse().state()
-            : context.stateDirectory(target.system());
+    var state = stateDirectory(configuration);
     continueHistory(host, new BackupCatalog(state, context::warn));
     var inventory = host.system().basicInventory();
     if (configuration.isPresent()) {
@@ -334,16 +448,22 @@ final class MachineRecovery {
             .or(() -> configuration.map(ConfigurationRecovery::system))
             .orElse(host.name());
     var file = configuration.map(ConfigurationRecovery::file).filter(_ -> directory.isEmpty());
-    restored.forEach((volume, backup) ->
-        mountsOf(backup)
-            .forEach(mount ->
-                installMount(
-                    new StorageAddress(
-                        system, directory.isPresent() ? volume.name() : inventory.nameOf(volume)),
-                    volume,
-                    host,
-                    file,
-                    mount)));
+    // A parent's line must precede those of the mounts in it.
+    var byDepth =
+        Comparator.<PlannedVolume>comparingInt(volume ->
+            volume.mounts().stream()
+                .mapToInt(mount -> mount.mountPoint().length())
+                .max()
+                .orElse(0));
+    for (var planned : plan.volumes().stream().sorted(byDepth).toList()) {
+      var done = restored.get(planned.name());
+      if (done != null) {
+        var address =
+            new StorageAddress(
+                system, directory.isPresent() ? planned.name() : inventory.nameOf(done.volume()));
+        planned.mounts().forEach(mount -> installMount(address, done.volume(), host, file, mount));
+      }
+    }
   }
 
   /// Lets the next backups join those of the original volumes, which count for the new ones until
@@ -359,30 +479,14 @@ final class MachineRecovery {
       var applier =
           new SnapshotCopyRun(workspace.changes(), workspace.recorder(), context.author())
               .applier();
-      var live = liveHistories(host);
-      for (var volume : restored.entrySet()) {
-        if (live.contains(volume.getValue().history())) {
-          context.warn(
-              "%s starts a new backup history, because its original still exists"
-                  .formatted(volume.getKey().name()));
-          continue;
-        }
-        applier.applyOrThrow(
-            host.system(),
-            new Change.SetTags(
-                volume.getKey().uuid(),
-                new TreeSet<>(List.of(VolumeTags.backupHistory(volume.getValue().history()))),
-                new TreeSet<>()));
-      }
       session.useCatalog(catalog);
       session.trust();
       new LastBackupRecorder(host, applier).update(session, listing);
     }
   }
 
-  /// The histories of this installation's other volumes. In a shared one, each volume's backups
-  /// would displace the other's.
-  private Set<String> liveHistories(ManagedHost opened) throws StorageSystemException, IOException {
+  /// This installation's volumes that the recovery has not restored.
+  private List<Volume> otherVolumes(ManagedHost opened) throws StorageSystemException, IOException {
     var volumes = new ArrayList<>(opened.system().basicInventory().volumes());
     for (var configuration : context.findConfiguration(target.system()).stream().toList()) {
       for (var host : configuration.hosts()) {
@@ -395,11 +499,9 @@ final class MachineRecovery {
         }
       }
     }
-    var own = restored.keySet().stream().map(Volume::uuid).collect(Collectors.toSet());
-    return volumes.stream()
-        .filter(volume -> !own.contains(volume.uuid()) && !VolumeTags.isInTrash(volume.tags()))
-        .map(VolumeBackup::historyOf)
-        .collect(Collectors.toSet());
+    var own =
+        restored.values().stream().map(one -> one.volume().uuid()).collect(Collectors.toSet());
+    return volumes.stream().filter(volume -> !own.contains(volume.uuid())).toList();
   }
 
   private void installConfiguration(
@@ -421,20 +523,18 @@ final class MachineRecovery {
       }
       plan.install();
       results.add(OperationResult.done(target.system(), CONFIGURATION, "added " + describe(plan)));
-      plan.result()
-          .kept()
-          .forEach(setting ->
-              context.warn("not restored, because this machine has its own: " + setting));
+
       var installed = plan.parse();
       installed.policies().stream()
-          .filter(policy -> !options.adopt() && !policy.backups().isEmpty())
+          .filter(policy ->
+              !options.adopt() && !(policy.backups().isEmpty() && policy.copies().isEmpty()))
           .forEach(policy ->
               nextSteps.add(
                   RemedyAction.ADOPT_POLICY
                           .of(policy.id())
                           .withOptions(installed.commandOptions())
                           .command()
-                      + " # if the original is gone; until then its backups do not expire"));
+                      + " # if the original is gone; until then this is a rehearsal, which makes no backups"));
     } catch (IOException e) {
       fail(CONFIGURATION, IoExceptionMapper.map("write " + plan.file(), e));
     }
@@ -469,14 +569,6 @@ final class MachineRecovery {
     } catch (IOException e) {
       fail(volume.name(), IoExceptionMapper.map("add %s to fstab".formatted(mountPoint), e));
     }
-  }
-
-  private List<RecoveryManifest.PersistentMount> mountsOf(VolumeBackup backup) {
-    return selection
-        .propertiesOf(backup)
-        .filter(_ -> !options.volumesOnly())
-        .map(RecoveryManifest.VolumeProperties::mounts)
-        .orElse(List.of());
   }
 
   private void fail(String object, StorageSystemException failure) {

@@ -22,7 +22,8 @@ public record MachineRecoveryService(LocalServiceContext context) {
   /// @param cutoff selects the last backups before this time; [Instant#MAX] for the latest
   /// @param from a host, a writer, or `HOST/WRITER`; null if the repository has the backups of one
   ///   system
-  /// @param adopt whether retention may delete the original's backups
+  /// @param adopt whether this machine continues and expires the original's backups; otherwise it
+  ///   is a rehearsal
   /// @param volumesOnly whether to install no configuration or mounts, and to start new backup
   ///   histories
   /// @param salvage whether to leave out damaged data instead of failing its volume
@@ -31,7 +32,9 @@ public record MachineRecoveryService(LocalServiceContext context) {
 
   /// The results of a recovery. One failure does not stop the other steps.
   ///
-  /// @param programs the hooks and other commands of the configuration
+  /// @param programs the settings that run programs, read files, send data away or give access
+  /// @param grants the access of local users and groups
+  /// @param differences what the lost machine had, and this one does not
   /// @param missingSecrets the files and variables that the user must supply
   /// @param withoutBackup the volumes that the system had, but the repository does not
   /// @param lost the ranges that a salvage could not restore, by volume
@@ -40,6 +43,8 @@ public record MachineRecoveryService(LocalServiceContext context) {
       List<OperationResult> results,
       List<String> programs,
       List<String> mounts,
+      List<String> grants,
+      List<String> differences,
       List<String> missingSecrets,
       List<String> withoutBackup,
       Map<String, List<VolumeRange>> lost,

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 record ManualBackup(ServiceContext context, RepositorySession session, ResolvedSnapshot found) {
   /// @param state the directory of the lock that keeps overlapping runs from deleting each other's
   ///   snapshots
-  BackupService.BackupReport run(@Nullable ObjectLockRequest retention, Path state)
+  BackupService.BackupReport run(@Nullable ObjectLockRequest retention, Path state, boolean salvage)
       throws StorageSystemException, IOException {
     SnapshotCopyRun.checkReadable(found.host());
     if (retention != null && !ObjectStores.isBucket(session.address())) {
@@ -54,9 +54,15 @@ record ManualBackup(ServiceContext context, RepositorySession session, ResolvedS
         snapshots.delete(snapshot -> !backedUp.contains(snapshot.uuid()));
         var results = new ArrayList<OperationResult>();
         var source = snapshots.take(results);
-        var done = upload(audit, source, retention);
+        var transfer =
+            SalvageTransfer.run(
+                context, source, salvage, snapshot -> upload(audit, snapshot, retention));
+        var done = transfer.result();
         results.add(source.done(BackupRun.summarize(session.repository(), done)));
-        snapshots.delete(snapshot -> !snapshot.uuid().equals(source.snapshot().uuid()));
+        results.addAll(transfer.damageResults(source));
+        if (!done.backup().salvaged()) { // a repair needs the snapshot of the last good backup
+          snapshots.delete(snapshot -> !snapshot.uuid().equals(source.snapshot().uuid()));
+        }
         try {
           new LastBackupRecorder(source.host(), audit.applier()).update(session, session.list());
         } catch (StorageSystemException failure) {

@@ -23,6 +23,7 @@ import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.change.ManualChangeChecks;
 import io.lumeo.service.config.ConfigurationStore;
+import io.lumeo.service.mount.PersistentMounts;
 import io.lumeo.service.policy.PolicyService;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
@@ -123,6 +124,7 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
   public Optional<MigrationResult> finish(
       VolumeMigration migration, Optional<CommandHook> stop, Duration timeout)
       throws StorageSystemException, IOException, InterruptedException {
+    requireNoReference(migration);
     var endpoints = endpoints(migration);
     if (context.dryRun()) {
       migrator(ProgressMonitor.none(), false)
@@ -191,6 +193,36 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
       context.refresh(endpoints.source().name());
       if (endpoints.migration().settings().host().isEmpty()) {
         context.refresh(endpoints.target().name());
+      }
+    }
+  }
+
+  /// Neither can follow by itself: the new system may be on another host, where a policy's hooks
+  /// would then run.
+  private void requireNoReference(VolumeMigration migration)
+      throws StorageSystemException, IOException {
+    PersistentMounts.requireNone(migration.settings().volume());
+    var old = migration.source();
+    var to = migration.policy().copies().getFirst();
+    for (var policy : store.read().policies()) {
+      boolean namesOld =
+          policy.volumes().stream()
+              .anyMatch(one ->
+                  one.name().equals(old.name())
+                      && one.host().matches(old.host().text())
+                      && one.pool().matches(old.pool().text()));
+      boolean selectsNew =
+          migration.settings().host().isEmpty()
+              && policy.volumes().stream()
+                  .anyMatch(one ->
+                      one.name().matches(migration.settings().name())
+                          && one.host().matches(to.to())
+                          && to.pool().stream()
+                              .allMatch(pool -> one.pool().matches(pool.replaceFirst("/.*", ""))));
+      if (policy.enabled() && policy.migration().isEmpty() && namesOld && !selectsNew) {
+        throw new StorageSystemException.Refused(
+            "policy '%s' names %s, and would no longer protect it; change, pause or remove that policy first, and give the new volume one afterwards"
+                .formatted(policy.id(), old.name()));
       }
     }
   }

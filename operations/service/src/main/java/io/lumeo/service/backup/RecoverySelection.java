@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -29,21 +30,33 @@ import org.jspecify.annotations.Nullable;
 /// @param ancestors all backups that the new machine continues
 /// @param withoutBackup the names of the volumes that cannot be recovered
 /// @param deleted the last backups of volumes that had been deleted
+/// @param skipped the newer backups that belong to no complete group
+/// @param split the selected backups whose group has members with a newer group
+/// @param inconsistent the selected backups whose volumes have no complete group
 record RecoverySelection(
     Optional<RecoveryManifest> manifest,
     SortedMap<String, VolumeBackup> volumes,
     Map<String, RecoveryManifest.VolumeProperties> properties,
     List<VolumeBackup> ancestors,
     List<String> withoutBackup,
-    List<VolumeBackup> deleted) {
+    List<VolumeBackup> deleted,
+    List<VolumeBackup> skipped,
+    List<VolumeBackup> split,
+    List<VolumeBackup> inconsistent) {
   private static final Comparator<VolumeBackup> UPLOAD_ORDER =
       Comparator.comparingLong(backup -> backup.version().depth());
 
   /// @param from a host, a writer, or `HOST/WRITER`; null if the repository has one
+  /// @param isRestored whether an earlier run has restored a backup, whose group must then be
+  ///   completed
   static RecoverySelection of(
-      BackupListing listing, VolumeRestore restore, Instant cutoff, @Nullable String from)
+      BackupListing listing,
+      VolumeRestore restore,
+      Instant cutoff,
+      @Nullable String from,
+      Predicate<VolumeBackup> isRestored)
       throws StorageSystemException {
-    var head = head(listing, from, restore.context()::warn);
+    var head = head(listing, from, restore);
     var lineage =
         listing
             .filter(backup ->
@@ -113,7 +126,18 @@ record RecoverySelection(
             .ifPresent(volume -> properties.put(volume.history(), volume));
       }
     }
-    return named(manifest, properties, newest, ancestors, restore.context()::warn);
+    var selection = named(manifest, properties, newest, ancestors, restore.context()::warn);
+    var groups =
+        new RecoveryGroups(
+            manifest,
+            dated.stream().filter(backup -> backup.takenAt().isBefore(cutoff)).toList(),
+            listing.listedAt());
+    groups.apply(selection, cutoff.equals(Instant.MAX) ? isRestored : _ -> false);
+    return selection;
+  }
+
+  Optional<RecoveryManifest.MachineProperties> machine() {
+    return manifest.map(RecoveryManifest::machine);
   }
 
   Optional<RecoveryManifest.VolumeProperties> propertiesOf(VolumeBackup backup) {
@@ -139,6 +163,9 @@ record RecoverySelection(
                 .filter(volume -> !histories.contains(volume.history()))
                 .map(volume -> HumanFormat.sanitize(volume.name()))
                 .toList(),
+            new ArrayList<>(),
+            new ArrayList<>(),
+            new ArrayList<>(),
             new ArrayList<>());
     for (var backup :
         newest.stream().sorted(Comparator.comparing(VolumeBackup::history)).toList()) {
@@ -165,7 +192,7 @@ record RecoverySelection(
 
   /// The last backup of the only source whose volumes no other has taken over.
   private static VolumeBackup head(
-      BackupListing listing, @Nullable String from, Consumer<String> warnings)
+      BackupListing listing, @Nullable String from, VolumeRestore restore)
       throws StorageSystemException {
     var sources =
         new TreeMap<>(
@@ -197,15 +224,27 @@ record RecoverySelection(
               : "%s has no backup from that host; it has: %s"
                   .formatted(listing.repository(), String.join(", ", sources.keySet())));
     }
+    // A copy of a pool continues the backups, but only an adoption says that the original is gone.
+    if (heads.size() == 1
+        && !continued.isEmpty()
+        && restore
+            .manifest(heads.getFirst())
+            .map(RecoveryManifest::machine)
+            .filter(RecoveryManifest.MachineProperties::isCopy)
+            .isPresent()) {
+      heads.addAll(continued);
+    }
     if (heads.size() > 1) {
       throw new StorageSystemException.Refused(
           "%s has backups from several systems, or from copies of one; choose with --from: %s"
               .formatted(listing.repository(), describe(heads)));
     }
     if (!continued.isEmpty()) {
-      warnings.accept(
-          "restoring %s, which continued earlier backups; if it was only a copy or a rehearsal, choose with --from: %s"
-              .formatted(describe(heads), describe(continued)));
+      restore
+          .context()
+          .warn(
+              "restoring %s, which continued earlier backups; for those, choose with --from: %s"
+                  .formatted(describe(heads), describe(continued)));
     }
     return heads.getFirst();
   }

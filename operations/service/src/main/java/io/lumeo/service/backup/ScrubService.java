@@ -12,6 +12,7 @@ import io.lumeo.copies.backup.ScrubReport;
 import io.lumeo.copies.restic.RepositoryPassword;
 import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.ServiceContext;
+import io.lumeo.service.change.EffectAuthorizer;
 import io.lumeo.service.pool.PoolService;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystemException;
@@ -55,6 +56,7 @@ public record ScrubService(ServiceContext context) {
             address.path(),
             Pool::isThin);
     PoolScrubber.checkSupported(pool, spec.mode());
+    new EffectAuthorizer(context).authorize(spec.mode());
     switch (spec.mode()) {
       case CHECK, REPAIR -> {}
       case REPAIR_COPIES ->

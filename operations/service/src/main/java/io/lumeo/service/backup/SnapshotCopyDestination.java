@@ -15,6 +15,7 @@ import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.local.PoolDirectoryLocator;
 import io.lumeo.service.local.StorageSystemLocator;
 import io.lumeo.service.pool.NewPoolValidator;
+import io.lumeo.service.pool.PoolSpec;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
@@ -126,9 +127,13 @@ public record SnapshotCopyDestination(String system, Optional<String> pool) {
 
   /// Creates the pool.
   OperationResult createPool() throws IOException {
+    return createPool(PoolSpec.DEFAULT);
+  }
+
+  OperationResult createPool(PoolSpec spec) throws IOException {
     var size =
         HumanFormat.bytes(
-            NewPoolValidator.createIn(StorageAddress.directoryOf(system).orElseThrow()));
+            NewPoolValidator.createIn(StorageAddress.directoryOf(system).orElseThrow(), spec));
     return OperationResult.done(
         system, "", "created a pool of %s; it uses disk space only as it fills".formatted(size));
   }

@@ -36,13 +36,19 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
   /// @throws StorageSystemException if the source does not exist or is busy, or the transfer fails
   /// @throws IOException if the pool cannot be created or the audit log cannot be written
   public SnapshotCopyReport copy(
-      VolumeLookup source, SnapshotCopyDestination destination, @Nullable String name)
+      VolumeLookup source,
+      SnapshotCopyDestination destination,
+      @Nullable String name,
+      boolean salvage)
       throws StorageSystemException, IOException {
-    return copy(ResolvedSnapshot.find(context, source), destination, name);
+    return copy(ResolvedSnapshot.find(context, source), destination, name, salvage);
   }
 
   SnapshotCopyReport copy(
-      ResolvedSnapshot found, SnapshotCopyDestination destination, @Nullable String name)
+      ResolvedSnapshot found,
+      SnapshotCopyDestination destination,
+      @Nullable String name,
+      boolean salvage)
       throws StorageSystemException, IOException {
     var results = new ArrayList<OperationResult>();
     var state = context.stateDirectory(found.names().system());
@@ -82,9 +88,20 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
       var source = snapshots.take(results);
       var job = job(source, target, holder, name);
       try {
-        var copied = transfer(run(workspace), job, source.snapshot());
+        var transfer =
+            SalvageTransfer.run(
+                context,
+                source,
+                salvage,
+                snapshot ->
+                    transfer(
+                        run(workspace), job(snapshot, target, holder, name), snapshot.snapshot()));
+        var copied = transfer.result();
         results.add(source.done(SnapshotCopyRun.summarize(job, copied)));
-        snapshots.delete(earlier -> Timeline.isOlder(earlier, source.snapshot()));
+        results.addAll(transfer.damageResults(source));
+        if (transfer.damage().isEmpty()) {
+          snapshots.delete(earlier -> Timeline.isOlder(earlier, source.snapshot()));
+        }
         var copy = job.nameOf(copied);
         var path = target.inventory().pools().size() == 1 ? copy : target.nameOf(copy);
         return SnapshotCopyReport.of(

@@ -6,7 +6,6 @@ import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.copies.backup.BackupImage;
 import io.lumeo.copies.backup.RecoveryManifest;
 import io.lumeo.copies.backup.SnapshotDownloader;
@@ -24,6 +23,7 @@ import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.IoLimitTags;
 import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeGrant;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -33,8 +33,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Restores backups from one repository into one pool.
@@ -48,6 +50,9 @@ record VolumeRestore(
   /// See [BackupService#restore].
   BackupService.RestoreReport run(VolumeBackup backup, @Nullable String volume)
       throws StorageSystemException, IOException {
+    if (backup.salvaged()) {
+      context.warn(describeSalvage(backup));
+    }
     var download = "download up to " + HumanFormat.bytes(backup.dataBytes());
     if (destination.needsPool() && context.dryRun()) {
       return new BackupService.RestoreReport(
@@ -73,7 +78,7 @@ record VolumeRestore(
     try (var workspace = context.workspace(context.open(destination.system()).configuration())) {
       var run = new SnapshotCopyRun(workspace.changes(), workspace.recorder(), context.author());
       context.requester().setAudited(true);
-      var downloaded = download(run, backup, there);
+      var downloaded = download(run, backup, there, _ -> {});
       var restored = downloaded.snapshot();
       results.add(resultOf(host, backup.name(), describe(downloaded), downloaded.lost()));
       if (volumeName.isEmpty()) {
@@ -92,7 +97,21 @@ record VolumeRestore(
           volumeName.get().equals(backup.volume())
               ? manifest(backup).flatMap(all -> all.propertiesOf(backup))
               : Optional.<RecoveryManifest.VolumeProperties>empty();
-      createVolume(run, there, backup, restored, volumeName.get(), properties);
+      properties.stream()
+          .flatMap(all -> VolumeGrant.in(all.tags()).stream())
+          .forEach(grant ->
+              context.warn(
+                  "the access of %s was not restored; grant it again if it is wanted"
+                      .formatted(HumanFormat.escape(grant.grantee()))));
+      createVolume(
+          run,
+          there,
+          new Change.CreateClone(
+              restored.volume(),
+              volumeName.get(),
+              true,
+              new TreeSet<>(Set.of(VolumeTags.restoredFrom(backup.id())))),
+          properties.map(VolumeRestore::withoutGrants));
       results.add(OperationResult.done(host, volumeName.get(), "created from " + backup.name()));
       return new BackupService.RestoreReport(
           results, null, volumeName.get(), restored.transferredBytes(), downloaded.lost());
@@ -126,26 +145,33 @@ record VolumeRestore(
     }
   }
 
+  /// Whoever knows the repository's password can put a grant into a backup.
+  static RecoveryManifest.VolumeProperties withoutGrants(
+      RecoveryManifest.VolumeProperties properties) {
+    var tags = new TreeSet<>(properties.tags());
+    tags.removeIf(tag -> !VolumeGrant.in(List.of(tag)).isEmpty());
+    return JsonRecordMapper.with(properties, "tags", tags);
+  }
+
+  static String describeSalvage(VolumeBackup backup) {
+    return "backup %s was salvaged from a damaged pool, and has zeroes where that was unreadable"
+        .formatted(backup.name());
+  }
+
   /// Creates the volume with those properties that the target accepts.
   void createVolume(
       SnapshotCopyRun run,
       SnapshotCopyTarget there,
-      VolumeBackup backup,
-      SnapshotCopyResult restored,
-      String name,
+      Change.CreateClone clone,
       Optional<RecoveryManifest.VolumeProperties> properties)
       throws StorageSystemException {
     var system = there.host().system();
-    var change =
-        new Change.CreateClone(
-            restored.volume(),
-            name,
-            true,
-            new TreeSet<>(List.of(VolumeTags.restoredFrom(backup.id()))));
+    var name = clone.name();
+    var change = clone;
     var wanted = new LinkedHashMap<String, Object>();
     if (properties.isPresent()) {
       var tags = new TreeSet<>(change.tags());
-      properties.get().tags().stream().filter(VolumeTags::isSetByUser).forEach(tags::add);
+      properties.get().tags().stream().filter(VolumeTags::isRestorable).forEach(tags::add);
       if (!there.pool().capabilities().contains(StorageCapability.IO_LIMITS)
           && tags.removeIf(IoLimitTags::isLimit)) {
         context.warn(
@@ -167,7 +193,7 @@ record VolumeRestore(
     }
     var created =
         run.applier().applyOrThrow(system, change).volumes().stream()
-            .filter(uuid -> !uuid.equals(restored.volume()))
+            .filter(uuid -> !uuid.equals(clone.source()))
             .toList();
     var options = properties.map(RecoveryManifest.VolumeProperties::options).orElse(Map.of());
     // A clone starts with the options of the restored snapshot, which are the pool's defaults.
@@ -211,7 +237,11 @@ record VolumeRestore(
     }
   }
 
-  RestoredSnapshot download(SnapshotCopyRun run, VolumeBackup backup, SnapshotCopyTarget there)
+  RestoredSnapshot download(
+      SnapshotCopyRun run,
+      VolumeBackup backup,
+      SnapshotCopyTarget there,
+      Consumer<SnapshotDownloader> setUp)
       throws StorageSystemException, IOException {
     var title = "%s (%s) from %s".formatted(backup.name(), backup.shortId(), repository.name());
     try (var progress = context.progress(ProgressActivity.TRANSFER)) {
@@ -228,6 +258,7 @@ record VolumeRestore(
             var downloader =
                 new SnapshotDownloader(
                     image, there.host().system(), there.inventory(), there.pool(), progress);
+            setUp.accept(downloader);
             var name =
                 there.copyName(
                     backup.volumeUuid(),

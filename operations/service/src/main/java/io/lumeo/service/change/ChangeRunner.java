@@ -19,6 +19,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Runs the changes of one request through the change pipeline, with the options of its
@@ -69,7 +71,16 @@ public final class ChangeRunner {
   public static ChangeSetResult run(
       ServiceContext context, String system, InventoryFunction<ChangeSet> changes)
       throws StorageSystemException, IOException {
-    var target = context.open(system);
+    return run(context, context.open(system), changes);
+  }
+
+  /// The same for a system that is open already.
+  ///
+  /// @throws StorageSystemException if the change is rejected or fails
+  /// @throws IOException if the caller declines or the audit log cannot be written
+  public static ChangeSetResult run(
+      ServiceContext context, StorageSystemHandle target, InventoryFunction<ChangeSet> changes)
+      throws StorageSystemException, IOException {
     try {
       return new ChangeRunner(context, target).applyAll(changes);
     } finally {
@@ -166,7 +177,11 @@ public final class ChangeRunner {
       return false;
     }
     if (!confirmed.containsKey(loss)) {
-      confirmed.put(loss, requester.confirm(loss));
+      confirmed.put(
+          loss,
+          requester.confirm(
+              Stream.concat(Stream.of(loss), plan.warnings().stream())
+                  .collect(Collectors.joining("; "))));
     }
     return confirmed.get(loss);
   }

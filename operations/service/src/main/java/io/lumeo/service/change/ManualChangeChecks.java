@@ -10,15 +10,18 @@ import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.util.Optional;
 
-/// The admission checks of manual changes: the over-provisioning limits.
+/// The admission checks of manual changes: the caller's permissions and the over-provisioning
+/// limits.
 public final class ManualChangeChecks {
   private ManualChangeChecks() {}
 
   public static AdmissionCheck of(ServiceContext context, Optional<Configuration> configuration) {
-    return (system, change) ->
-        configuration.isPresent() && OverProvisioningGuard.appliesTo(change)
-            ? checkLimits(context, configuration.get(), system, change)
-            : new AdmissionCheck.Allowed();
+    return (system, change) -> {
+      new EffectAuthorizer(context).authorize(system, change);
+      return configuration.isPresent() && OverProvisioningGuard.appliesTo(change)
+          ? checkLimits(context, configuration.get(), system, change)
+          : new AdmissionCheck.Allowed();
+    };
   }
 
   private static AdmissionCheck.Verdict checkLimits(

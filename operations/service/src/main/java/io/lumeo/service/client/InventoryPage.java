@@ -87,7 +87,9 @@ public record InventoryPage(Inventory system, List<Volume> templates, List<Inven
               attributes.externalOrigin(),
               attributes.exclusiveBytes(),
               attributes.dataPool(),
-              sequence));
+              sequence,
+              null,
+              attributes.damage()));
     }
   }
 

@@ -105,6 +105,20 @@ public final class PoolServerClient {
     return get(SYSTEM + "/pools/" + RemoteDriverMessages.OWN + "/status", PoolStatusLineView.class);
   }
 
+  /// Runs a long operation on the served pool.
+  ///
+  /// @param verb the last part of its path
+  /// @throws StorageSystemException if it fails or is canceled
+  public <T> T post(String verb, Object request, Class<T> type, ProgressMonitor progress)
+      throws StorageSystemException {
+    return postWithProgress(
+        SYSTEM + "/pools/" + RemoteDriverMessages.OWN + "/" + verb,
+        request,
+        type,
+        verb + " the pool",
+        progress);
+  }
+
   /// Lists the NBD exports and their clients.
   ///
   /// @throws StorageSystemException if the server is unreachable or returns an error

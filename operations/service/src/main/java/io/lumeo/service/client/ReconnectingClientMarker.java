@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.block.TrustedDirectory;
 import java.io.IOException;
+import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -17,6 +18,7 @@ import java.util.Arrays;
 /// @param volume its UUID
 public record ReconnectingClientMarker(Path directory, String volume) {
   private static final int MAX_BYTES = 256;
+  private static final String PREFIX = "client-";
 
   /// Records the client.
   ///
@@ -50,9 +52,28 @@ public record ReconnectingClientMarker(Path directory, String volume) {
     }
   }
 
+  /// Whether a file in a pool's directory is a marker.
+  public static boolean isMarker(String name) {
+    return name.matches(PREFIX + "[A-Za-z0-9-]{32,64}");
+  }
+
+  /// Repeats the valid markers of a pool in its new directory.
+  ///
+  /// @throws IOException if a directory is inaccessible
+  public static void move(Path source, Path target) throws IOException {
+    try (var pool = TrustedDirectory.open(source)) {
+      for (var name : pool.list().stream().filter(ReconnectingClientMarker::isMarker).toList()) {
+        var volume = URLDecoder.decode(name.substring(PREFIX.length()), UTF_8);
+        if (new ReconnectingClientMarker(source, volume).exists()) {
+          new ReconnectingClientMarker(target, volume).write();
+        }
+      }
+    }
+  }
+
   /// The UUID may come from another user's server.
   private String name() {
-    return "client-" + URLEncoder.encode(volume, UTF_8);
+    return PREFIX + URLEncoder.encode(volume, UTF_8);
   }
 
   private byte[] content() throws IOException {

@@ -78,6 +78,17 @@ public record RunningServerInfo(
     }
   }
 
+  /// Reads the file without contacting the server, which may have been killed or be stopping.
+  ///
+  /// @throws StorageException.Denied if the file is not trusted
+  public static Optional<RunningServerInfo> recorded(Path directory) throws IOException {
+    try (var dir = TrustedDirectory.open(directory)) {
+      return read(dir, directory);
+    } catch (NoSuchFileException _) {
+      return Optional.empty();
+    }
+  }
+
   private static Optional<RunningServerInfo> read(TrustedDirectory dir, Path directory)
       throws IOException {
     try {

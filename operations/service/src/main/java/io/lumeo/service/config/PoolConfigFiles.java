@@ -304,11 +304,7 @@ public final class PoolConfigFiles {
                   + " the paths in %s")
               .formatted(path, before, path.resolve(FILE)));
     }
-    // Do not match paths that merely start or end with the old one.
-    var oldPath =
-        Pattern.compile("(?<=^|[\\s'\"\\[,])" + Pattern.quote(escaped(before)) + "(?=[/'\"\\s]|$)");
-    UnaryOperator<String> moved =
-        old -> oldPath.matcher(old).replaceAll(Matcher.quoteReplacement(escaped(path)));
+    UnaryOperator<String> moved = text -> withPath(text, before, path);
     // The main file is last, so that an interrupted update is repeated.
     var files = new ConfigurationDirectory(path.resolve(FILE));
     files.replace(
@@ -322,6 +318,38 @@ public final class PoolConfigFiles {
     var permissions = PosixFilePermissions.toString(directory.check(FILE).permissions());
     directory.write(FILE, text.getBytes(StandardCharsets.UTF_8), permissions);
     return true;
+  }
+
+  /// The files of a configuration after a pool has moved; empty if it does not list that pool.
+  ///
+  /// @throws IOException if the configuration is unreadable, or would not name the new directory
+  public static Optional<List<ConfigSourceFile>> afterMove(
+      ConfigurationFile file, Path source, Path target) throws IOException {
+    if (!Files.isReadable(file.path())) {
+      return Optional.empty();
+    }
+    for (var named : pools(file.read())) {
+      if (named.equals(source) || (Files.exists(named) && named.toRealPath().equals(source))) {
+        var sources =
+            file.sources().stream()
+                .map(one -> new ConfigSourceFile(one.file(), withPath(one.text(), named, target)))
+                .toList();
+        if (!pools(file.parse(sources)).contains(target)) {
+          throw new StorageException.InvalidArgument(
+              "cannot replace %s in %s; put that path in single quotes there"
+                  .formatted(named, file.path()));
+        }
+        return Optional.of(sources);
+      }
+    }
+    return Optional.empty();
+  }
+
+  /// Does not match paths that merely start or end with the old one.
+  private static String withPath(String text, Path old, Path path) {
+    return text.replaceAll(
+        "(?<=^|[\\s'\"\\[,])" + Pattern.quote(escaped(old)) + "(?=[/'\"\\s,\\]}]|$)",
+        Matcher.quoteReplacement(escaped(path)));
   }
 
   private static boolean recordsOutside(Path directory, Configuration configuration) {

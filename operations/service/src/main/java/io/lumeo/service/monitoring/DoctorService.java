@@ -7,6 +7,7 @@ import io.lumeo.agent.runs.IneffectiveSetting;
 import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.policies.GrowthRule;
+import io.lumeo.problem.Problem;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.problem.Severity;
 import io.lumeo.reports.doctor.HealthCheckReport;
@@ -18,6 +19,7 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -113,10 +115,6 @@ public record DoctorService(ServiceContext context) {
     if (configuration.isPresent()) {
       for (var problem : new BackupHealthCheck(context).examine(configuration.get(), inventory)) {
         problems.add(
-            problem.severity() == Severity.CRITICAL
-                ? 0
-                : (int)
-                    problems.stream().takeWhile(other -> other.severity() != Severity.INFO).count(),
             problem.withRemedies(
                 List.of(
                     RemedyAction.SHOW_POLICY
@@ -125,6 +123,13 @@ public record DoctorService(ServiceContext context) {
                         .withOptions(configuration.get().commandOptions()))));
       }
     }
+    var state = target.stateDirectory();
+    if (state.isPresent()) {
+      problems.addAll(
+          new BackupHealthCheck(context)
+              .examineRepositories(host, configuration, state.get(), inventory));
+    }
+    problems.sort(Comparator.comparing(Problem::severity).reversed());
     return new HealthCheckReport(report.system(), report.takenAt(), problems, report.gauges());
   }
 

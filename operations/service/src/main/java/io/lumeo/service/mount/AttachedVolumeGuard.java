@@ -2,6 +2,7 @@ package io.lumeo.service.mount;
 
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.filesystem.FileSystemSuperblock;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.client.ReconnectingClientMarker;
@@ -70,13 +71,35 @@ record AttachedVolumeGuard(
         requireFileSystemFits(shrink);
         yield plan;
       }
-      case Change.Trash _, Change.Delete _, Change.Rename _ ->
+      case Change.RollBack rollback -> keyWarning(rollback).map(plan::withWarning).orElse(plan);
+      case Change.Trash _, Change.Delete _ ->
           PersistentMounts.SYSTEM
               .warningFor(plan.change().subject())
               .map(plan::withWarning)
               .orElse(plan);
       default -> plan;
     };
+  }
+
+  /// A rollback brings back the snapshot's LUKS header, and so its keys.
+  private Optional<String> keyWarning(Change.RollBack change) throws StorageSystemException {
+    var inventory = driver.basicInventory();
+    var volume = inventory.volume(change.volume()).orElse(null);
+    var snapshot = inventory.volume(change.snapshot()).orElse(null);
+    if (volume == null || snapshot == null) {
+      return Optional.empty();
+    }
+    try {
+      var current = VolumeKeys.of(driver, volume);
+      return VolumeKeys.of(driver, snapshot)
+          .filter(keys -> current.filter(keys::differFrom).isPresent())
+          .map(keys ->
+              "'%s' then needs %s; change its key again afterwards, or mounting it fails, also at boot"
+                  .formatted(volume.name(), keys.describe(SnapshotCopier.takenAt(snapshot))));
+    } catch (StorageSystemException unreadable) {
+      return Optional.of(
+          "cannot tell whether the current key opens the snapshot: " + unreadable.getMessage());
+    }
   }
 
   /// The server removes the marker a moment after a client has left.

@@ -7,6 +7,7 @@ import io.lumeo.block.TrustedDirectory;
 import io.lumeo.block.linux.Errno;
 import io.lumeo.block.linux.LinuxSyscalls;
 import io.lumeo.common.RetryWindow;
+import io.lumeo.common.UnixSockets;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.filesystem.ExternalToolRunner;
@@ -219,6 +220,41 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
   void grow(String id, long sizeBytes) throws IOException {
     try (var _ = lock(directory(id))) {
       grow(directory(id), sizeBytes);
+    }
+  }
+
+  /// Makes an attachment use its pool's new directory. Even a connection through the old socket
+  /// would keep the old disk from being unmounted.
+  void followPool(Attachment attachment, Path source, Path target) throws IOException {
+    var directory = directory(attachment.id());
+    var address = attachment.source().address();
+    var old = attachment.source().socket().orElse(null);
+    var socket = old == null ? null : PoolReference.relocate(old, source, target);
+    var moved =
+        JsonRecordMapper.with(
+            attachment,
+            Map.of(
+                "directory",
+                target.toString(),
+                "source",
+                JsonRecordMapper.with(
+                    attachment.source(),
+                    "address",
+                    address.replace("?socket=" + old, "?socket=" + socket))));
+    try (var _ = lock(directory)) {
+      if (socket != null
+          && !socket.equals(old)
+          && UnixSockets.isListening(socket)
+          && proxy(directory).isRunning()) {
+        if (!Files.getOwner(socket).equals(Files.getOwner(target))) {
+          throw new StorageException.Denied(
+              "%s does not belong to the pool's owner; check who serves it".formatted(socket));
+        }
+        proxy(directory).reconnect(moved);
+      }
+      if (Files.exists(recordFile(directory))) {
+        writeRecord(directory, moved);
+      }
     }
   }
 
@@ -511,6 +547,10 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
     Files.createDirectory(
         directory,
         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+    writeRecord(directory, attachment);
+  }
+
+  private static void writeRecord(Path directory, Attachment attachment) throws IOException {
     var file = Files.write(directory.resolve("record"), Json.write(attachment));
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(TrustedDirectory.READABLE));
     Files.move(file, recordFile(directory), StandardCopyOption.ATOMIC_MOVE);

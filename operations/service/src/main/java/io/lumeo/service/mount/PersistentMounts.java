@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -99,6 +100,48 @@ public record PersistentMounts(FstabFile fstab) {
     }
   }
 
+  /// The lines that name a pool's directory, a file in it, or its service.
+  List<PoolReference> referencesTo(Path source, Path target) throws IOException {
+    var references = new ArrayList<PoolReference>();
+    for (var entry : fstab.entries()) {
+      int colon = Math.max(0, entry.source().lastIndexOf(':'));
+      var address =
+          relocate(entry.source().substring(0, colon), source, target)
+              + entry.source().substring(colon);
+      var options = new ArrayList<String>();
+      for (var option : entry.options()) {
+        int value = option.indexOf('=') + 1;
+        options.add(option.substring(0, value) + relocate(option.substring(value), source, target));
+      }
+      if (!address.equals(entry.source()) || !options.equals(entry.options())) {
+        references.add(
+            new PoolReference(
+                "the fstab line of " + entry.target(),
+                true,
+                () -> replace(entry, address, options)));
+      }
+    }
+    return references;
+  }
+
+  private static String relocate(String text, Path source, Path target) throws IOException {
+    if (text.equals(StorageUnits.ofPool(source))) {
+      return StorageUnits.ofPool(target);
+    }
+    return text.startsWith("/")
+        ? PoolReference.relocate(Path.of(text), source, target).toString()
+        : text;
+  }
+
+  /// Gives a line another volume address and options.
+  ///
+  /// @throws IOException if fstab cannot be written
+  public void replace(FstabFile.Entry entry, String address, List<String> options)
+      throws IOException {
+    fstab.replace(entry, new FstabFile.Entry(address, entry.target(), entry.type(), options));
+    reloadSystemd();
+  }
+
   /// The mount points whose lines name a key file.
   List<String> usingKeyFile(Path keyFile) throws IOException {
     return fstab.entries().stream()
@@ -176,7 +219,7 @@ public record PersistentMounts(FstabFile fstab) {
         .findFirst();
   }
 
-  /// The warning for renaming or deleting a volume, if it is mounted at boot.
+  /// The warning for deleting a volume, if it is mounted at boot.
   Optional<String> warningFor(String uuid) throws StorageSystemException {
     try {
       return of(uuid)
@@ -190,6 +233,16 @@ public record PersistentMounts(FstabFile fstab) {
       return Optional.empty(); // only a hint is lost
     } catch (IOException e) {
       throw IoExceptionMapper.map("read " + fstab.file(), e);
+    }
+  }
+
+  /// Checks that a volume may leave its system.
+  ///
+  /// @throws StorageSystemException if it is mounted at boot
+  public static void requireNone(String uuid) throws StorageSystemException {
+    var warning = SYSTEM.warningFor(uuid);
+    if (warning.isPresent()) {
+      throw new StorageSystemException.Refused(warning.get());
     }
   }
 

@@ -80,11 +80,24 @@ record VolumeProxy(Path directory, ExternalToolRunner tools) {
   /// Opens a new connection to the volume, because an NBD client learns the size only when it
   /// connects.
   void resize(Attachment attachment, long sizeBytes) throws IOException {
+    reconnect(attachment);
+    try (var monitor = QemuMonitor.connect(monitor())) {
+      monitor.execute(
+          "block_resize", Map.of("node-name", exportedNode(attachment), "size", sizeBytes));
+    }
+  }
+
+  /// Replaces the connection by one to the attachment's source, without failing a request.
+  void reconnect(Attachment attachment) throws IOException {
     var source = attachment.source();
     var node = CLIENT_NODE + Long.toHexString(System.nanoTime());
     try (var monitor = QemuMonitor.connect(monitor())) {
       monitor.execute("blockdev-add", source.blockdev(node, isFuse()));
-      monitor.execute("blockdev-reopen", Map.of("options", List.of(volumeNode(source, node))));
+      monitor.execute(
+          "blockdev-reopen",
+          Map.of(
+              "options",
+              List.of(attachment.hasOverlay() ? overlayOn(node) : volumeNode(source, node))));
       for (var other : (List<?>) monitor.execute("query-named-block-nodes", Map.of("flat", true))) {
         if (Json.at(other, "node-name") instanceof String name
             && name.startsWith(CLIENT_NODE)
@@ -92,8 +105,6 @@ record VolumeProxy(Path directory, ExternalToolRunner tools) {
           monitor.execute("blockdev-del", Map.of("node-name", name));
         }
       }
-      monitor.execute(
-          "block_resize", Map.of("node-name", exportedNode(attachment), "size", sizeBytes));
     }
   }
 
@@ -174,8 +185,12 @@ record VolumeProxy(Path directory, ExternalToolRunner tools) {
               "extended-l2",
               true));
     }
+    return overlayOn(CLIENT_NODE);
+  }
+
+  private static Map<String, Object> overlayOn(String client) {
     return Map.of(
-        "driver", "qcow2", "node-name", VOLUME_NODE, "file", OVERLAY_NODE, "backing", CLIENT_NODE);
+        "driver", "qcow2", "node-name", VOLUME_NODE, "file", OVERLAY_NODE, "backing", client);
   }
 
   /// QEMU 7.2 moves its monitor to another thread just after it has started. If a client connects

@@ -1,7 +1,10 @@
 package io.lumeo.service.policy;
 
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.ProblemStore;
 import io.lumeo.agent.backup.LastBackupRecorder;
+import io.lumeo.agent.backup.RepositorySession;
+import io.lumeo.agent.backup.ScrubRun;
 import io.lumeo.agent.backup.UnownedBackups;
 import io.lumeo.agent.backup.UnownedCopies;
 import io.lumeo.agent.runs.BackupScheduler;
@@ -20,14 +23,17 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
@@ -87,6 +93,42 @@ public record BackupHealthCheck(ServiceContext context) {
     return problems.isEmpty() && !checks.isEmpty()
         ? agentProblems(configuration, inventory.system())
         : problems;
+  }
+
+  /// Finds the [risks][RepositoryRiskCheck] of the repositories that are configured or have
+  /// received backups.
+  ///
+  /// @throws StorageSystemException if the check is interrupted
+  public List<Problem> examineRepositories(
+      ManagedHost host, Optional<Configuration> configuration, Path state, Inventory inventory)
+      throws StorageSystemException {
+    var catalog = new BackupCatalog(state, context::warn);
+    var location = host.settings().location();
+    boolean isLocal = location.isDefault() || location.mountDirectory().isPresent();
+    var problems = new CopyOnWriteArrayList<Problem>();
+    for (var settings :
+        ScrubRun.repositories(
+            configuration.map(Configuration::allRepositories).orElse(List.of()),
+            catalog,
+            inventory)) {
+      await(
+          start(() -> {
+            try (var session =
+                new RepositorySession(
+                    settings, false, context.secrets(), catalog, context.time())) {
+              var check = new RepositoryRiskCheck(host.system(), isLocal, inventory, session);
+              problems.addAll(check.checkDisk());
+              return problems.addAll(check.checkKeys());
+            }
+          }),
+          TIMEOUT,
+          reason -> {
+            context.warn(
+                "the repository %s was not fully checked: %s".formatted(settings.name(), reason));
+            return false;
+          });
+    }
+    return List.copyOf(problems);
   }
 
   /// The agent may lack permissions or variables that this process has.

@@ -90,6 +90,12 @@ record PolicyDestinations(
       }
       results.add(new PolicyRunService.Adoption(settings.to(), count));
     }
+    var catalog = new BackupCatalog(configuration.state(), context::warn);
+    if (!context.dryRun()) {
+      catalog.updatePending(pending ->
+          pending.without(
+              List.of(policy.id()), volumes.stream().map(VolumeBackup::historyOf).toList()));
+    }
     return results;
   }
 
@@ -97,7 +103,7 @@ record PolicyDestinations(
   private boolean confirm(int count, String noun, String destination) throws IOException {
     if (count > 0) {
       context.confirm(
-          "policy '%s' will delete %s of another installation in %s when they expire, even if that one still needs them"
+          "policy '%s' will delete %s of another installation in %s when they expire, even if that one still needs them; the next run can already replace those of the same hour or day with this machine's data"
               .formatted(policy.id(), HumanFormat.count(count, noun), destination));
     }
     return count > 0 && !context.dryRun();

@@ -19,6 +19,7 @@ import io.lumeo.service.HostResults;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.ServiceContext;
+import io.lumeo.service.change.EffectAuthorizer;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -49,6 +50,7 @@ public record PolicyRunService(ServiceContext context) {
       throws StorageSystemException, IOException, InterruptedException {
     var configuration = context.configuration();
     var policy = ResolvedPolicy.of(configuration.policy(id));
+    new EffectAuthorizer(context).authorizeRun(policy.settings());
     var selected = new AtomicInteger();
     try (var workspace = context.workspace(Optional.of(configuration))) {
       var results =

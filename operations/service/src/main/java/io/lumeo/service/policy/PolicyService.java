@@ -16,6 +16,7 @@ import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ServiceContext;
+import io.lumeo.service.change.EffectAuthorizer;
 import io.lumeo.service.config.ConfigurationStore;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Inventory;
@@ -186,26 +187,16 @@ public record PolicyService(ServiceContext context) {
   /// Changes a policy.
   ///
   /// @param volumes empty to keep its volumes
-  /// @param isAdministrator whether the caller may change the volumes of one with hooks or copies
   /// @throws StorageSystemException if the policy or a volume does not exist
   /// @throws IOException if the new configuration is invalid or cannot be written or activated
   public PolicyEditResult change(
-      String id,
-      List<StorageAddress> volumes,
-      PolicyChange settings,
-      boolean isAdministrator,
-      String reason)
+      String id, List<StorageAddress> volumes, PolicyChange settings, String reason)
       throws StorageSystemException, IOException {
     var selection = select(volumes, settings);
     return edit(
         selection.store(),
         reason,
-        editor -> {
-          if (!volumes.isEmpty() && !isAdministrator) {
-            requireMayRetarget(editor.configuration().policy(id));
-          }
-          return new EditedSources("change", id, editor.change(id, selection.change()));
-        });
+        editor -> new EditedSources("change", id, editor.change(id, selection.change())));
   }
 
   /// Pauses or resumes a policy. Idempotent.
@@ -258,6 +249,7 @@ public record PolicyService(ServiceContext context) {
       var edited = edit.of(editor);
       var id = edited.policy();
       var after = store.parse(edited.sources());
+      new EffectAuthorizer(context).authorize(editor.configuration(), after);
       var action = "%s policy '%s'".formatted(edited.verb(), id);
       var details =
           after.policyIds().contains(id) ? details(find(after, id), PolicyStatus.NONE) : null;
@@ -295,35 +287,9 @@ public record PolicyService(ServiceContext context) {
         throw new StorageException.InvalidArgument(String.valueOf(e.getMessage()));
       }
     }
-    var change =
-        new PolicyChange(
-            selectors,
-            settings.schedule(),
-            settings.zone(),
-            settings.title(),
-            settings.keep(),
-            settings.retention(),
-            settings.paused(),
-            settings.backups(),
-            settings.stoppedBackups());
+    var change = JsonRecordMapper.with(settings, "volumes", selectors);
     return new ResolvedVolumes(
         store, change, systems.values().stream().map(VolumeNameResolver::inventory).toList());
-  }
-
-  /// With other volumes, a policy would run its hooks on other hosts and replicate other data.
-  private static void requireMayRetarget(PolicySettings policy) throws StorageException {
-    boolean isPlain =
-        policy.before().isEmpty()
-            && policy.after().isEmpty()
-            && policy.domain().isEmpty()
-            && policy.copies().isEmpty()
-            && policy.backups().isEmpty();
-    if (!isPlain) {
-      throw new StorageException.Denied(
-          ("policy '%s' runs hook commands or sends snapshots elsewhere, so only an"
-                  + " administrator can change its volumes")
-              .formatted(policy.id()));
-    }
   }
 
   private static PolicyStatus status(

@@ -25,23 +25,33 @@ public final class NewPoolValidator {
     this.format = format;
   }
 
-  /// Creates a sparse pool about as large as the free space, with the defaults of `lumeo pool
-  /// create`. Unlike that command, it never reuses an existing file.
+  /// Creates a pool. Unlike `lumeo pool create`, it never reuses an existing file.
   ///
   /// @return the size in bytes
   /// @throws IOException if a pool file exists or cannot be created
-  public static long createIn(Path directory) throws IOException {
+  public static long createIn(Path directory, PoolSpec spec) throws IOException {
     var files = PoolFiles.in(directory);
     if (Files.exists(files.data())) {
       throw new StorageException.AlreadyExists(
           "%s already exists and does not belong to a pool; choose another directory"
               .formatted(files.data()));
     }
-    var format = PoolSpec.DEFAULT.format(files);
+    var format = spec.format(files);
     new NewPoolValidator(files, format).check();
     TrustedDirectory.openOrCreate(directory).close();
     ThinVolumeManager.create(files, format).close();
     return format.dataBytes();
+  }
+
+  /// The disk space that a new pool would have for data, in bytes.
+  ///
+  /// @throws IOException if the settings are invalid
+  public static long freeBytes(Path directory, PoolSpec spec) throws IOException {
+    var files = PoolFiles.in(directory);
+    return Math.max(
+        0,
+        existingDirectory(files.data()).toFile().getUsableSpace()
+            - ThinVolumeManager.metadataBytes(spec.format(files), 0));
   }
 
   /// Rejects an existing pool, files in use, and locations that are read-only or too small.

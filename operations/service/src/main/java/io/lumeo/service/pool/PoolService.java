@@ -95,6 +95,18 @@ public record PoolService(ServiceContext context) {
         });
   }
 
+  /// Resets the error counts of a pool's disk.
+  ///
+  /// @throws StorageSystemException if the pool does not exist or counts no errors
+  /// @throws IOException if the configuration or the audit log is inaccessible
+  public ChangeSetResult clearErrors(StorageAddress pool)
+      throws StorageSystemException, IOException {
+    return ChangeRunner.runOne(
+        context,
+        pool.system(),
+        names -> new Change.ClearErrors(find(names, pool.path(), Pool::isThin).uuid()));
+  }
+
   /// The pool of that name; without a name, the only one that `wanted` accepts.
   ///
   /// @throws StorageSystemException.Refused if there are several

@@ -4,6 +4,7 @@ import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.pools.PoolOptionsUpdater;
+import io.lumeo.storage.Pool;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -30,7 +31,8 @@ public record PoolSpec(
 
   private static final long MAX_BLOCK_BYTES = 1 << 30;
 
-  static final PoolSpec DEFAULT =
+  /// A sparse pool about as large as the free space.
+  public static final PoolSpec DEFAULT =
       new PoolSpec(
           null,
           0,
@@ -38,6 +40,28 @@ public record PoolSpec(
           false,
           new PoolUpdateRequest(
               null, null, List.of(), null, null, null, null, null, null, null, null, null));
+
+  /// The default size and zeroing, with the other settings of another pool.
+  public static PoolSpec like(long blockBytes, Pool.Options options) {
+    return new PoolSpec(
+        null,
+        0,
+        blockBytes,
+        false,
+        new PoolUpdateRequest(
+            null,
+            null,
+            List.of(),
+            null,
+            options.discards(),
+            null,
+            null,
+            options.errorIfNoSpace(),
+            options.noSpaceTimeoutSeconds(),
+            null,
+            null,
+            options.commitPeriodSeconds()));
+  }
 
   /// Computes the format of a new pool in `files`.
   ///

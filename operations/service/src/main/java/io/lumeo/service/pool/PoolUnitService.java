@@ -10,6 +10,7 @@ import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.local.PoolDirectoryLocator;
 import io.lumeo.service.mount.MountService;
+import io.lumeo.service.mount.PoolReference;
 import io.lumeo.service.mount.StorageUnits;
 import io.lumeo.thin.volume.PoolFiles;
 import java.io.IOException;
@@ -17,7 +18,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -26,6 +31,10 @@ import java.util.stream.Stream;
 /// Each pool gets a complete unit file instead of a template, because its user and the location of
 /// Lumeo differ. Mounts are ordered after the unit by its name.
 public final class PoolUnitService {
+  static final PoolUnitService SYSTEM =
+      new PoolUnitService(Path.of("/etc/systemd/system"), LocalCommandRunner.direct());
+
+  private static final Path RUNTIME_UNITS = Path.of("/run/systemd/system");
   private static final String ROOT = "root";
 
   /// Longer than the unit takes to stop and start.
@@ -49,14 +58,14 @@ public final class PoolUnitService {
   ///
   /// @throws StorageException if systemd is not running, or the caller is not root
   public static PoolUnitService ofHost() throws StorageException {
-    if (!Files.isDirectory(Path.of("/run/systemd/system"))) {
+    if (!Files.isDirectory(RUNTIME_UNITS)) {
       throw new StorageException.Unsupported(
           "cannot manage services because systemd is not running; start the server from your init system");
     }
     if (!TrustedDirectory.callerIsRoot()) {
       throw new StorageException.Denied("only root can manage system services; use sudo");
     }
-    return new PoolUnitService(Path.of("/etc/systemd/system"), LocalCommandRunner.direct());
+    return SYSTEM;
   }
 
   /// Writes the unit, and starts it now and at every boot. An existing unit is replaced and
@@ -118,6 +127,74 @@ public final class PoolUnitService {
     return name;
   }
 
+  /// The service of a pool that moves, if it has one.
+  Optional<PoolReference> referenceTo(Path source, Path target) {
+    var name = StorageUnits.ofPool(source);
+    return Files.exists(unitDirectory.resolve(name))
+        ? Optional.of(
+            new PoolReference(
+                "the service %s, which becomes %s".formatted(name, StorageUnits.ofPool(target)),
+                true,
+                () -> move(source, target)))
+        : Optional.empty();
+  }
+
+  /// A running unit cannot be renamed. Until the next boot, the server therefore keeps its old
+  /// name, in a runtime unit that no longer needs the old disk and gives way to the new one.
+  private void move(Path source, Path target) throws IOException, InterruptedException {
+    var old = StorageUnits.ofPool(source);
+    var name = StorageUnits.ofPool(target);
+    var text =
+        Files.readString(unitDirectory.resolve(old))
+            .replaceAll(
+                "(?<=[\"=])" + Pattern.quote(source.toString().replace("%", "%%")) + "(?=[/\"])",
+                Matcher.quoteReplacement(target.toString().replace("%", "%%")));
+    write(unitDirectory, name, text);
+    if (Files.isDirectory(unitDirectory.resolve(old + ".d"))) {
+      runChecked(
+          "cp",
+          "-aT",
+          unitDirectory.resolve(old + ".d").toString(),
+          unitDirectory.resolve(name + ".d").toString());
+    }
+    if (run("systemctl", "is-enabled", old).succeeded()) {
+      runChecked("systemctl", "enable", name);
+    }
+    for (var unit : Stream.concat(Stream.of(old), predecessors(old).stream()).toList()) {
+      if (!unit.equals(name) && run("systemctl", "is-active", unit).succeeded()) {
+        write(
+            RUNTIME_UNITS,
+            unit,
+            text
+                + "\n[Unit]\nConflicts=%1$s\nBefore=%1$s\nStopPropagatedFrom=%1$s\n"
+                    .formatted(name));
+      }
+    }
+    runChecked("systemctl", "disable", "--no-reload", old);
+    Files.delete(unitDirectory.resolve(old));
+    runChecked("sync", "--file-system", unitDirectory.toString());
+    runChecked("systemctl", "daemon-reload");
+  }
+
+  /// The runtime units that earlier moves have left in the place of a unit.
+  private static List<String> predecessors(String name) throws IOException {
+    var names = new ArrayList<String>();
+    try (var units = Files.newDirectoryStream(RUNTIME_UNITS, "lumeo-pool@*.service")) {
+      for (var unit : units) {
+        if (Files.readAllLines(unit).contains("StopPropagatedFrom=" + name)) {
+          names.add(String.valueOf(unit.getFileName()));
+        }
+      }
+    }
+    return names;
+  }
+
+  private static void write(Path units, String name, String text) throws IOException {
+    try (var directory = TrustedDirectory.open(units)) {
+      directory.write(name, text.getBytes(StandardCharsets.UTF_8), TrustedDirectory.READABLE);
+    }
+  }
+
   private void requireNoOtherServer(Path pool, String name)
       throws IOException, InterruptedException {
     var server = RunningServerInfo.find(pool);
@@ -129,9 +206,7 @@ public final class PoolUnitService {
   }
 
   private boolean start(String name, String text) throws IOException, InterruptedException {
-    try (var directory = TrustedDirectory.open(unitDirectory)) {
-      directory.write(name, text.getBytes(StandardCharsets.UTF_8), TrustedDirectory.READABLE);
-    }
+    write(unitDirectory, name, text);
     runChecked("systemctl", "daemon-reload");
     return run("systemctl", "restart", name).succeeded();
   }

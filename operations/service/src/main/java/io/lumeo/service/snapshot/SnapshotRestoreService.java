@@ -17,6 +17,8 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -49,6 +51,16 @@ public record SnapshotRestoreService(ServiceContext context) {
   public SnapshotOperationResults inPlace(StorageAddress address, boolean keepSnapshot)
       throws StorageSystemException, IOException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
+    if (VolumeTags.isEncrypted(found.snapshot().tags())) {
+      found
+          .host()
+          .system()
+          .plan(
+              new Change.RollBack(
+                  origin(found).uuid(), found.snapshot().uuid(), keepSnapshot, null))
+          .warnings()
+          .forEach(context::warn);
+    }
     context.confirm(
         "restoring %s in place will replace the volume's current content%s"
             .formatted(found.name(), keepSnapshot ? "" : " and consume the snapshot"));
@@ -70,15 +82,17 @@ public record SnapshotRestoreService(ServiceContext context) {
   /// Copies files and directories out of a snapshot, without overwriting any. Requires root.
   ///
   /// @param to a directory on the host of the snapshot; null for `restored-SNAPSHOT`
+  /// @param keepsPrivileges whether to keep setuid bits, file capabilities and device nodes
   /// @throws StorageSystemException if the snapshot cannot be mounted or the directory is unusable
   /// @throws IOException if the audit log cannot be written
   /// @throws InterruptedException if the thread is interrupted
   public SnapshotOperationResults files(
-      StorageAddress address, List<String> files, @Nullable String to)
+      StorageAddress address, List<String> files, @Nullable String to, boolean keepsPrivileges)
       throws StorageSystemException, IOException, InterruptedException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
     try (var workspace = context.workspace(found.configuration())) {
-      return found.report(copyOut(found.operations(context, workspace), found, files, to));
+      return found.report(
+          copyOut(found.operations(context, workspace), found, files, to, keepsPrivileges));
     }
   }
 
@@ -127,7 +141,11 @@ public record SnapshotRestoreService(ServiceContext context) {
   }
 
   private OperationResult copyOut(
-      SnapshotOperations restores, ResolvedSnapshot found, List<String> files, @Nullable String to)
+      SnapshotOperations restores,
+      ResolvedSnapshot found,
+      List<String> files,
+      @Nullable String to,
+      boolean keepsPrivileges)
       throws StorageSystemException, IOException, InterruptedException {
     if (found.host().throughHelper()) {
       throw new StorageSystemException.Refused(
@@ -137,12 +155,17 @@ public record SnapshotRestoreService(ServiceContext context) {
     var directory = named.isAbsolute() ? named : workingDirectory(found).resolve(named).normalize();
     if (context.dryRun()) {
       restores.restoreFiles(
-          found.host(), found.snapshot(), files, directory, ProgressMonitor.none());
+          found.host(),
+          found.snapshot(),
+          files,
+          directory,
+          keepsPrivileges,
+          ProgressMonitor.none());
       return found.dryRun("copy %s to %s".formatted(String.join(", ", files), directory));
     }
     boolean isNew = !run(found, "test", "-d", directory.toString()).succeeded();
     if (isNew) {
-      // Private, because copies keep their owners and setuid bits.
+      // Private, because copies keep their owners.
       require(found, "mkdir", "-p", "-m", "700", directory.toString());
     }
     if (to == null) {
@@ -150,7 +173,9 @@ public record SnapshotRestoreService(ServiceContext context) {
     }
     try (var stop = SnapshotInspectionCanceler.arm(context.requester())) {
       return toResult(
-          found, restores.restoreFiles(found.host(), found.snapshot(), files, directory, stop));
+          found,
+          restores.restoreFiles(
+              found.host(), found.snapshot(), files, directory, keepsPrivileges, stop));
     } finally {
       if (isNew) {
         run(found, "rmdir", directory.toString()); // succeeds only if nothing was copied
@@ -203,7 +228,14 @@ public record SnapshotRestoreService(ServiceContext context) {
             .map(check -> check.check() + ": " + check.detail())
             .toList();
     var copied = inspection.copied().stream().map(file -> "copied to " + file).toList();
-    var message = String.join("; ", Stream.concat(failures.stream(), copied.stream()).toList());
+    var notices =
+        inspection.checks().stream()
+            .filter(check -> check.check().equals(SnapshotInspectionReport.PRIVILEGES))
+            .map(check -> check.detail())
+            .distinct()
+            .toList();
+    var message =
+        String.join("; ", Stream.of(failures, copied, notices).flatMap(List::stream).toList());
     return failures.isEmpty()
         ? found.done(message)
         : OperationResult.of(

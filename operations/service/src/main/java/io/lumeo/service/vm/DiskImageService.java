@@ -24,7 +24,7 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.content.DamageMark;
+import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeTags;
@@ -146,7 +146,7 @@ public record DiskImageService(LocalServiceContext context) {
     var system = handle.host().system();
     var names = handle.resolverFactory().apply(system.basicInventory());
     var volume = IncompleteCopyValidator.check(names.volumeOrSnapshot(address.path()));
-    DamageMark.checkIntact("export", address.path(), volume.tags());
+    VolumeDamage.checkIntact("export", address.path(), volume);
     var partialName = ".lumeo-%016x.partial".formatted(context.random().nextLong());
     // Another user may own the directory, so the file is never opened by name.
     try (var directory = TrustedDirectory.openParentOf(file);

@@ -20,6 +20,7 @@ import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.FileSystemResize;
 import io.lumeo.storage.plan.Change.MaintenanceTask;
 import io.lumeo.storage.plan.IncompleteCopyValidator;
+import io.lumeo.storage.plan.PlanOutcome;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Objects;
@@ -117,18 +118,35 @@ public record VolumeService(ServiceContext context) {
 
   /// Renames a volume.
   ///
+  /// @param updatesReferences whether the settings and fstab lines that name it follow; false if
+  ///   another volume is to take its place
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
-  /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeSetResult rename(VolumeLookup ref, String newName)
+  /// @throws IOException if the configuration, fstab or the audit log is inaccessible
+  public ChangeSetResult rename(VolumeLookup ref, String newName, boolean updatesReferences)
       throws StorageSystemException, IOException {
-    return change(
-        ref,
-        (names, volume) -> {
-          ref.requireExactNameOrPrompt(names, volume, false);
-          return ChangeSet.of(new Change.Rename(volume.uuid(), newName))
-              .withSummary("%s renamed to '%s'".formatted(describe(volume), newName));
-        });
+    var references = new ArrayList<VolumeReferences>();
+    var handle = context.open(ref.system());
+    var result =
+        ChangeRunner.run(
+            context,
+            handle,
+            names -> {
+              var volume = ref.resolve(names);
+              ref.requireExactNameOrPrompt(names, volume, false);
+              if (updatesReferences && !volume.isSnapshot() && !volume.name().equals(newName)) {
+                references.add(
+                    VolumeReferences.find(
+                        context, ref.system(), handle, names.inventory(), volume, newName));
+              }
+              return ChangeSet.of(new Change.Rename(volume.uuid(), newName))
+                  .withSummary("%s renamed to '%s'".formatted(describe(volume), newName));
+            });
+    return references.isEmpty()
+            || result.outcomes().stream()
+                .anyMatch(outcome -> outcome.result() == PlanOutcome.Result.UNDONE)
+        ? result
+        : references.getLast().update(context, result);
   }
 
   /// Changes the tags, the quota, the I/O limits or the driver's options. At least one must be

@@ -30,7 +30,7 @@ class BackupServiceTest extends ServiceFixture {
   void aDryRunCreatesNeitherARepositoryNorASnapshot() throws Exception {
     isDryRun = true;
 
-    assertThat(backups.create(options, at("db"), null).results())
+    assertThat(backups.create(options, at("db"), null, false).results())
         .map(OperationResult::status)
         .containsExactly(OperationResult.Status.DRY_RUN);
 
@@ -40,7 +40,7 @@ class BackupServiceTest extends ServiceFixture {
 
   @Test
   void aDryRunRestoresNothing() throws Exception {
-    backups.create(options, at("db"), null);
+    backups.create(options, at("db"), null, false);
     var before = names("b").inventory().volumes();
     isDryRun = true;
 
@@ -53,7 +53,7 @@ class BackupServiceTest extends ServiceFixture {
 
   @Test
   void aRestoreCreatesTheVolumeOnlyUnderAFreeName() throws Exception {
-    backups.create(options, at("db"), null);
+    backups.create(options, at("db"), null, false);
     assertThat(VolumeTags.lastBackupIn(names("a").volume("db").tags())).isPresent();
 
     assertThat(backups.restore(options, "db@latest", on("b"), null, false).snapshot()).isNull();
@@ -74,7 +74,7 @@ class BackupServiceTest extends ServiceFixture {
 
   @Test
   void forgettingNeedsConfirmation() throws Exception {
-    backups.create(options, at("db"), null);
+    backups.create(options, at("db"), null, false);
     declines = true;
     assertThatThrownBy(() -> backups.forget(options, List.of("db@latest")))
         .isInstanceOf(ConfirmationDeclinedException.class);

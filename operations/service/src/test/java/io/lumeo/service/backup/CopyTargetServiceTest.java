@@ -12,10 +12,10 @@ class CopyTargetServiceTest extends ServiceFixture {
   void aDryRunRecognizesAnExistingCopy() throws Exception {
     snapshot("monday");
     var backups = new CopyTargetService(context);
-    assertThat(backups.copy(at("db@monday"), "b", null).copy()).isNotNull();
+    assertThat(backups.copy(at("db@monday"), "b", null, false).copy()).isNotNull();
     assertThat(names("b").isVolumeOrSnapshot("db@monday")).isTrue();
     isDryRun = true;
-    assertThat(backups.copy(at("db@monday"), "b", null).results())
+    assertThat(backups.copy(at("db@monday"), "b", null, false).results())
         .map(OperationResult::status)
         .containsExactly(OperationResult.Status.UP_TO_DATE);
   }

@@ -8,6 +8,8 @@ import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.VolumeDamage;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.testing.SampleDataPool;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -37,7 +39,15 @@ class InventoryPageTest {
             "tags",
             new TreeSet<>(List.of("tag-" + number)),
             "attributes",
-            new Volume.Attributes("nbd://host/" + number, 1L, "/base", 2L, "data", (long) number)));
+            new Volume.Attributes(
+                "nbd://host/" + number,
+                1L,
+                "/base",
+                2L,
+                "data",
+                (long) number,
+                null,
+                List.of(new VolumeDamage(new VolumeRange(0, 512), "1")))));
   }
 
   @Test

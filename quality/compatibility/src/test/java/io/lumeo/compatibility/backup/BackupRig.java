@@ -84,8 +84,12 @@ final class BackupRig {
   }
 
   void write(long offset, byte[] bytes) throws IOException {
+    write("v", offset, bytes);
+  }
+
+  void write(String volume, long offset, byte[] bytes) throws IOException {
     try (var volumes = ThinVolumeManager.open(PoolFiles.in(pool), null);
-        var device = volumes.open("v")) {
+        var device = volumes.open(volume)) {
       device.write(offset, MemorySegment.ofArray(bytes));
       device.flush();
     }
@@ -168,7 +172,7 @@ final class BackupRig {
         .split(" +", 3)[1];
   }
 
-  private void discard(long offset, long lengthBytes) throws IOException {
+  void discard(long offset, long lengthBytes) throws IOException {
     try (var volumes = ThinVolumeManager.open(PoolFiles.in(pool), null);
         var device = volumes.open("v")) {
       device.discard(offset, lengthBytes);

@@ -3,11 +3,12 @@ package io.lumeo.compatibility.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.testing.ExternalTool;
-import io.lumeo.testing.Nightly;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
+import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -41,7 +42,7 @@ class MachineRecoveryIT {
     Files.writeString(
         rig.pool.resolve("conf.d/more.yaml"),
         """
-        policies: [{id: hooked, volumes: [{name: vm}], schedule: "@weekly", before: [{command: [/bin/echo, checkpoint]}]}]
+        policies: [{id: hooked, volumes: [{name: vm}], schedule: "@weekly", before: [{command: [/bin/echo, 'https://a:hidden@b']}]}]
         channels: [{name: chat, kind: webhook, urlFile: /nonexistent/chat-url}]
         """);
     rig.runPolicy("v");
@@ -58,7 +59,7 @@ class MachineRecoveryIT {
 
     assertThat(rig.lumeo(command + " --dry-run").stdout())
         .contains("would restore", "policies: hooked");
-    assertThat(rig.lumeo(command).stderr()).contains("/bin/echo", "--yes");
+    assertThat(rig.lumeo(command).stderr()).contains("/bin/echo", "a:hidden@b", "--yes");
     assertThat(recovered).doesNotExist();
     var result = rig.lumeo(command + " --yes --adopt").expectSuccess();
 
@@ -83,13 +84,13 @@ class MachineRecoveryIT {
   void aRecoveryResumesAndReplacesNothing() {
     rig.ok("pool create --data-size 1G --dir " + recovered);
     rig.ok("volume create vm 4M --dir " + recovered);
-    var command = "backup restore REPO --all --yes " + recovered;
+    var command = "backup restore REPO --all --yes --adopt " + recovered;
 
     var first = rig.lumeo(command);
     assertThat(first.exit()).isNotZero();
     assertThat(first.stdout()).containsPattern("vm +failed");
 
-    rig.ok("volume rename vm other --dir " + recovered);
+    rig.ok("volume rename vm other --keep-references --dir " + recovered);
     rig.runPolicy("v --dir " + recovered);
     assertThat(rig.ok(command))
         .containsPattern("v +done +already restored")
@@ -98,7 +99,6 @@ class MachineRecoveryIT {
   }
 
   @Test
-  @Nightly
   void aRehearsalOfAnEarlierStateHarmsNothing() throws IOException {
     var earlier = BackupRig.content(rig.pool, "v");
     var time = Instant.now();
@@ -112,8 +112,18 @@ class MachineRecoveryIT {
     assertThat(rig.ok("backup restore REPO --all --yes --at %s %s".formatted(time, recovered)))
         .containsPattern("vm +done");
     assertThat(BackupRig.content(recovered, "v")).isEqualTo(earlier);
+    assertThat(rig.lumeo("policy run v --dir " + recovered).toString()).contains("rehearsal");
+    assertThat(rig.lumeo("backup create v offsite --dir " + recovered).stderr())
+        .contains("rehearsal");
+    assertThat(rig.lumeo("backup forget offsite v@latest --yes --dir " + recovered).stderr())
+        .contains("rehearsal");
+    assertThat(rig.backupIds()).isEqualTo(before);
+    assertThat(
+            PosixFilePermissions.toString(
+                Files.getPosixFilePermissions(recovered.resolve("state"))))
+        .isEqualTo("rwx------");
+    rig.ok("policy adopt v --yes --dir " + recovered);
     rig.runPolicy("v --dir " + recovered);
-    assertThat(rig.backupIds()).containsAll(before);
 
     rig.runPolicy("v");
     rig.variables.put("LUMEO_DIR", directory.resolve("third").toString());
@@ -121,5 +131,44 @@ class MachineRecoveryIT {
         .contains("choose with --from");
     assertThat(rig.lumeo("backup restore REPO v@latest " + directory.resolve("third")).stderr())
         .contains("ambiguous");
+  }
+
+  @Test
+  void aGrantIsInstalledOnlyAfterItHasBeenShown() {
+    rig.ok("volume grant v --user nobody");
+    rig.ok("backup create v offsite");
+
+    assertThat(rig.lumeo("backup restore REPO --all " + recovered).stderr())
+        .contains("nobody has access to v", "--yes");
+    for (var unasked : List.of("--all --volumes-only", "v@latest")) {
+      var target = directory.resolve("pool" + unasked.length());
+      rig.ok("backup restore REPO %s %s".formatted(unasked, target));
+      assertThat(rig.ok("volume list -o json --dir " + target)).doesNotContain("nobody");
+    }
+  }
+
+  @Test
+  void aCopyOfThePoolIsNotTakenForItsSuccessor() {
+    var copy = directory.resolve("copy");
+    ExternalTool.named("cp").run("-a", rig.pool, copy).expectSuccess();
+    rig.runPolicy("v --dir " + copy);
+
+    assertThat(rig.lumeo("backup restore REPO --all --yes " + recovered).toString())
+        .contains("choose with --from");
+    assertThat(recovered).doesNotExist();
+  }
+
+  @Test
+  void aVolumeWithoutSnapshotsRollsBackToARestoredBackup() throws IOException {
+    rig.write("scratch", 0, new byte[] {1});
+    rig.ok("snapshot create scratch@good");
+    rig.ok("backup create scratch@good offsite");
+    rig.ok("snapshot delete scratch@good --now --yes");
+    rig.write("scratch", 0, new byte[] {2});
+
+    assertThat(rig.ok("backup restore offsite scratch@good")).contains("scratch@good --in-place");
+    rig.ok("snapshot restore scratch@good --in-place --yes");
+
+    assertThat(BackupRig.content(rig.pool, "scratch")[0]).isEqualTo((byte) 1);
   }
 }

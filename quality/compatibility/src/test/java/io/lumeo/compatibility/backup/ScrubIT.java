@@ -60,6 +60,7 @@ class ScrubIT {
     assertThat(refused.exit()).isEqualTo(14);
     assertThat(refused.stderr()).contains("damaged at bytes 512-1023", "lumeo pool scrub");
     assertThat(rig.lumeo("doctor").stdout()).contains("is damaged", "--repair");
+    assertThat(rig.lumeo("status").stdout()).contains("warning");
     assertThat(rig.ok("pool scrub --repair"))
         .contains("v: repaired bytes 512-1023", "64 KiB not covered");
     rig.ok("backup create v REPO");

@@ -169,6 +169,7 @@ class DoctorOnLvmIT {
               !EnumSet.range(ProblemCode.MOUNT_FAILED, ProblemCode.VOLUME_UNUSED).contains(code))
           // Only a pool in sparse files has a disk underneath that can fill up.
           .filteredOn(code -> code != ProblemCode.POOL_DISK_FULL)
+          .filteredOn(code -> code != ProblemCode.POOL_IO_ERRORS) // LVM does not count them
           .filteredOn(code -> find(all, code, subject(code)).isEmpty())
           .as("not found")
           .isEmpty();

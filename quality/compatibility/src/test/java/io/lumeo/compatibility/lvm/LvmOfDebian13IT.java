@@ -57,6 +57,8 @@ class LvmOfDebian13IT {
               Change.SetQuota.class,
               Change.SetVolumeOptions.class,
               Change.SetPoolOptions.class,
+              Change.ClearErrors.class,
+              Change.ResolveDamage.class,
               Change.SendPoolMessage.class));
       assertThat(made).containsExactlyInAnyOrder(Change.class.getPermittedSubclasses());
       assertThat(guest.system.unfinishedPlans()).isEmpty();

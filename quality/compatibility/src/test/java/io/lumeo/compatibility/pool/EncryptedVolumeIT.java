@@ -169,6 +169,28 @@ class EncryptedVolumeIT {
     assertThat(scratch.resolve("note")).hasContent(PLAINTEXT);
   }
 
+  @Test
+  void theDoctorAndARollbackNameTheKeyThatOlderDataNeeds() throws IOException {
+    var old = key(scratch, 'a');
+    ok("volume create v 32M --encrypt --key-file " + old);
+    ok("snapshot create v@old");
+    ok(
+        "backup repository add vault %s --password-file %s"
+            .formatted(
+                scratch.resolve("vault"),
+                Files.writeString(scratch.resolve("password"), "secret")));
+    ok("backup create v@old vault");
+    assertThat(run("doctor").stdout()).doesNotContain("current key");
+
+    ok("volume change-key v --key-file %s --new-key-file %s".formatted(old, key(scratch, 'b')));
+    Files.delete(old);
+
+    for (var command :
+        List.of("doctor", "snapshot rollback v@old", "snapshot restore v@old --in-place")) {
+      assertThat(run(command).toString()).contains("not its current key", old + ", which is gone");
+    }
+  }
+
   /// The private `/etc` keeps the line out of this machine's fstab.
   @Test
   @Nightly

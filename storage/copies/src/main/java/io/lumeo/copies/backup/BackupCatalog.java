@@ -4,6 +4,7 @@ import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.copies.objects.ObjectStore;
 import io.lumeo.copies.restic.ResticId;
 import io.lumeo.problem.RemedyAction;
@@ -75,6 +76,7 @@ public final class BackupCatalog {
   ///   may still need
   /// @param destinations the IDs of the repositories or pools that are expected at each address
   /// @param verifications by backup ID
+  /// @param adoption null if none is pending
   public record Contents(
       @Nullable StateFingerprint fingerprint,
       String writer,
@@ -83,7 +85,8 @@ public final class BackupCatalog {
       SortedSet<String> inherited,
       Map<String, SortedSet<String>> destinations,
       Map<String, BackupVerification> verifications,
-      List<LastBackup> lastBackups) {
+      List<LastBackup> lastBackups,
+      @OmitIfNull @Nullable PendingAdoption adoption) {
     /// Makes the collections mutable.
     public Contents {
       counters = new TreeMap<>(counters);
@@ -92,6 +95,10 @@ public final class BackupCatalog {
       destinations = new TreeMap<>(destinations);
       verifications = new TreeMap<>(verifications);
       lastBackups = new ArrayList<>(lastBackups);
+    }
+
+    public PendingAdoption pending() {
+      return adoption == null ? PendingAdoption.NONE : adoption;
     }
 
     /// Whether this installation wrote or has adopted a backup.
@@ -114,7 +121,13 @@ public final class BackupCatalog {
     private Contents fork() {
       inherited.addAll(owned.keySet());
       owned.clear();
-      return JsonRecordMapper.with(this, "writer", randomId());
+      return JsonRecordMapper.with(
+          this,
+          Map.of(
+              "writer",
+              randomId(),
+              "adoption",
+              JsonRecordMapper.with(pending(), "isCopy", !inherited.isEmpty())));
     }
 
     private void follow(BackupVersion backup) {
@@ -235,14 +248,15 @@ public final class BackupCatalog {
     return new BackupVersion(after.writer, nonce, after.counters);
   }
 
-  /// Continues the history of backups, without the right to delete them.
+  /// Continues the history of backups, without the right to delete them. It becomes a new writer,
+  /// because a recovered volume keeps its UUID but restarts its [sequence][VolumeBackup#sequence].
   ///
   /// @throws StorageSystemException if the catalog cannot be saved
   public void inherit(Collection<BackupVersion> backups) throws StorageSystemException {
     update(contents -> {
       backups.forEach(contents::follow);
       backups.forEach(backup -> contents.inherited.add(backup.nonce()));
-      return contents;
+      return JsonRecordMapper.with(contents, "writer", randomId());
     });
   }
 
@@ -255,6 +269,14 @@ public final class BackupCatalog {
       backups.forEach(backup -> contents.owned.putIfAbsent(backup.nonce(), "adopted"));
       return contents;
     });
+  }
+
+  /// Records a rehearsal or an adoption.
+  ///
+  /// @throws StorageSystemException if the catalog cannot be saved
+  public void updatePending(UnaryOperator<PendingAdoption> change) throws StorageSystemException {
+    update(
+        contents -> JsonRecordMapper.with(contents, "adoption", change.apply(contents.pending())));
   }
 
   /// Drops the records of deleted backups.
@@ -309,7 +331,7 @@ public final class BackupCatalog {
 
   private static Contents empty() {
     return new Contents(
-        null, randomId(), Map.of(), Map.of(), new TreeSet<>(), Map.of(), Map.of(), List.of());
+        null, randomId(), Map.of(), Map.of(), new TreeSet<>(), Map.of(), Map.of(), List.of(), null);
   }
 
   private static String randomId() {

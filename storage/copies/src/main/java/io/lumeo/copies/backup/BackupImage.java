@@ -13,6 +13,7 @@ import io.lumeo.copies.restic.TreeNode;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Damaged;
+import io.lumeo.storage.content.VolumeRange;
 import java.util.List;
 
 /// The content of one backup. Thread-safe.
@@ -79,7 +80,11 @@ public final class BackupImage {
     }
   }
 
-  static BackupImage open(BlobReader blobs, VolumeBackup backup) throws StorageSystemException {
+  /// Reads the backup's list of blobs.
+  ///
+  /// @throws Damaged if it is missing or damaged
+  public static BackupImage open(BlobReader blobs, VolumeBackup backup)
+      throws StorageSystemException {
     ImageLayout.of(backup.sizeBytes()).requireHeap();
     try {
       var files = blobs.readTree(ResticId.parse(backup.tree()).orElseThrow());
@@ -132,6 +137,23 @@ public final class BackupImage {
     } catch (Damaged e) {
       throw damaged(backup, e);
     }
+  }
+
+  /// Downloads and verifies a range. Beyond the end of the image it has zeroes.
+  ///
+  /// @throws StorageSystemException if the data is damaged or inaccessible
+  public byte[] read(VolumeRange range) throws StorageSystemException {
+    var bytes = new byte[Math.toIntExact(range.lengthBytes())];
+    for (long at = range.offset(); at < Math.min(range.end(), layout().sizeBytes()); ) {
+      int slot = layout().slotAt(at);
+      int within = (int) (at - layout().offset(slot));
+      int length = (int) Math.min(range.end() - at, layout().lengthBytes(slot) - within);
+      if (!table.isHole(slot)) {
+        System.arraycopy(read(slot), within, bytes, (int) (at - range.offset()), length);
+      }
+      at += length;
+    }
+    return bytes;
   }
 
   private static List<ResticId> content(List<TreeNode> files, String name)

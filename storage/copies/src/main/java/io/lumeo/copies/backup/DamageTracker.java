@@ -9,6 +9,7 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.content.DataChecksums;
+import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.plan.Change;
@@ -135,8 +136,33 @@ final class DamageTracker {
   void accept(Set<String> differing) throws StorageSystemException {
     for (var volume : volumes()) {
       marks(volume).clear();
-      store(volume, differing.contains(volume.uuid()) ? List.of(DamageMark.ACCEPTED) : List.of());
+      store(
+          volume,
+          differing.contains(volume.uuid())
+                  || (volume.isSnapshot() && !VolumeDamage.of(volume).isEmpty())
+              ? List.of(DamageMark.ACCEPTED)
+              : List.of());
+      resolve(volume, VolumeDamage.ranges(VolumeDamage.of(volume)), true);
     }
+  }
+
+  /// Removes ranges from the damage that the pool has recorded.
+  void resolve(Volume volume, List<VolumeRange> ranges, boolean includesUnreadable)
+      throws StorageSystemException {
+    if (!ranges.isEmpty()) {
+      applier.applyOrThrow(
+          system, new Change.ResolveDamage(volume.uuid(), ranges, includesUnreadable));
+      seen.merge(volume.uuid(), ranges, VolumeRange::union);
+    }
+  }
+
+  /// Adds the damage that the pool has recorded to the [#affected] volumes.
+  void addRecorded() throws StorageSystemException {
+    volumes().stream()
+        .filter(volume -> !VolumeDamage.of(volume).isEmpty())
+        .forEach(volume ->
+            seen.merge(
+                volume.uuid(), VolumeDamage.ranges(VolumeDamage.of(volume)), VolumeRange::union));
   }
 
   List<ScrubReport.AffectedVolume> affected() throws StorageSystemException {
@@ -148,7 +174,9 @@ final class DamageTracker {
     return inventory.volumes().stream()
         .filter(volume -> seen.containsKey(volume.uuid()))
         .map(volume -> {
-          var damaged = DamageMark.ranges(marks(volume));
+          var damaged =
+              VolumeRange.union(
+                  DamageMark.ranges(marks(volume)), VolumeDamage.ranges(VolumeDamage.of(volume)));
           return new ScrubReport.AffectedVolume(
               volume.uuid(),
               names.address(volume).path(),

@@ -20,11 +20,14 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 
-/// Scrubs one pool: compares every snapshot that has a backup with that backup's checksums. Data
-/// that a volume's snapshots share is read once. For one use.
+/// Scrubs one pool: compares every snapshot that has a backup with that backup's checksums, and
+/// reads the remaining data. Data that a volume's snapshots share is read once. For one use.
 public final class PoolScrubber {
+  private static final int UNITS_PER_READ = 512;
+
   private final StorageSystem system;
   private final Pool pool;
   private final ScrubMode mode;
@@ -40,7 +43,7 @@ public final class PoolScrubber {
 
   private @Nullable BackupImage previous;
 
-  private record Source(VolumeBackup backup, BlobReader blobs) {}
+  record Source(VolumeBackup backup, BlobReader blobs) {}
 
   private interface UnitVisitor {
     void visit(int slot, int dataUnit);
@@ -92,6 +95,11 @@ public final class PoolScrubber {
     var tracker = scrubber.tracker;
     tracker.recheck();
     var sources = sources(repositories);
+    if (mode.repairs()) {
+      new LostRangeRefiller(
+              system, pool.unitBytes(), scrubber, sources, scrubber.errors.isEmpty(), progress)
+          .run();
+    }
     var bySnapshot =
         sources.stream().collect(Collectors.groupingBy(source -> source.backup().snapshotUuid()));
     for (var snapshot :
@@ -112,6 +120,8 @@ public final class PoolScrubber {
     if (mode == ScrubMode.REPAIR_COPIES) {
       repairCopies(sources);
     }
+    readUncovered();
+    tracker.addRecorded();
     var affected = tracker.affected();
     if (mode == ScrubMode.ACCEPT) {
       tracker.accept(scrubber.differing);
@@ -130,6 +140,52 @@ public final class PoolScrubber {
         List.copyOf(scrubber.damagedBackups),
         List.copyOf(scrubber.modified),
         List.copyOf(scrubber.errors));
+  }
+
+  /// Data without a checksum can still turn out to be unreadable.
+  private void readUncovered() throws StorageSystemException {
+    var read = (BitSet) covered.clone();
+    long doneBytes = (long) read.cardinality() * UNIT_BYTES;
+    for (var volume : scrubber.tracker.volumes()) {
+      try {
+        var units = new BitSet();
+        system.mappings(
+            volume.uuid(),
+            new VolumeRange(0, Math.clamp(volume.sizeBytes(), 1, ImageLayout.MAX_SIZE_BYTES)),
+            mapped -> {
+              for (long at = mapped.offset();
+                  at < Math.min(mapped.end(), volume.sizeBytes());
+                  at += UNIT_BYTES) {
+                int unit =
+                    Math.toIntExact((mapped.dataOffset() + at - mapped.offset()) / UNIT_BYTES);
+                if (!read.get(unit)) {
+                  read.set(unit);
+                  units.set(Math.toIntExact(at / UNIT_BYTES));
+                }
+              }
+            });
+        var batches =
+            units.stream()
+                .mapToObj(unit -> new VolumeRange((long) unit * UNIT_BYTES, UNIT_BYTES))
+                .gather(Gatherers.windowFixed(UNITS_PER_READ))
+                .iterator();
+        while (batches.hasNext()) {
+          var ranges = VolumeRange.normalize(batches.next(), volume.sizeBytes());
+          var unreadable = scrubber.findUnreadable(volume, ranges);
+          // A pool that counts errors has recorded them itself.
+          if (!unreadable.isEmpty() && pool.ioErrors() == null) {
+            scrubber.tracker.locate(volume, unreadable);
+          }
+          doneBytes += VolumeRange.totalBytes(ranges);
+          progress.report(
+              "read the data without a backup",
+              doneBytes,
+              Math.max(doneBytes, pool.data().usedBytes()));
+        }
+      } catch (StorageSystemException.NotFound | StorageSystemException.Unsupported _) {
+        // It was deleted, or its system cannot list its mappings.
+      }
+    }
   }
 
   private List<Source> sources(List<ResticRepository> repositories)

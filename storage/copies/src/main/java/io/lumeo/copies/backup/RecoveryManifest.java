@@ -3,11 +3,13 @@ package io.lumeo.copies.backup;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.restic.BlobReader;
 import io.lumeo.copies.restic.ResticId;
 import io.lumeo.copies.restic.SnapshotWriter;
 import io.lumeo.copies.restic.TreeNode;
+import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystemException;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
@@ -26,26 +28,44 @@ import org.jspecify.annotations.Nullable;
 /// @param volumes all of the system's volumes, with or without backups
 /// @param configurationFile the path of the main file; null if there was none
 /// @param configuration the text of each file, the main one first
+/// @param machine null in the backups of 0.2.0
 public record RecoveryManifest(
     String system,
     String repository,
     List<VolumeProperties> volumes,
     @Nullable String configurationFile,
-    List<String> configuration) {
+    List<String> configuration,
+    @OmitIfNull @Nullable MachineProperties machine) {
   static final String FILE = "recovery.json";
 
   /// The properties of a volume.
   ///
   /// @param history see [VolumeBackup#history]
-  /// @param tags those that users have set, including grants
+  /// @param tags those that users and plug-ins have set, including local grants
   /// @param options the values of its pool's volume options, such as `replicas`
+  /// @param ancestors the UUIDs of what it was cloned from, the closest first; null in the backups
+  ///   of 0.2.0
   public record VolumeProperties(
       String history,
       String name,
       SortedSet<String> tags,
       @Nullable Long quotaBytes,
       Map<String, String> options,
-      List<PersistentMount> mounts) {}
+      List<PersistentMount> mounts,
+      @OmitIfNull @Nullable List<String> ancestors) {}
+
+  /// The properties of the system as a whole.
+  ///
+  /// @param usedBytes the data in all thin pools and external origins, in which shared blocks count
+  ///   once
+  /// @param pool null unless the system is a Lumeo pool
+  /// @param isCopy whether it was copied from another installation, and has not adopted its backups
+  /// @param omitted describes what the system had, but no backup does
+  public record MachineProperties(
+      long usedBytes, @Nullable PoolProperties pool, boolean isCopy, List<String> omitted) {}
+
+  /// The settings of a Lumeo pool.
+  public record PoolProperties(long blockBytes, Pool.Options options) {}
 
   /// A line of fstab.
   public record PersistentMount(String mountPoint, List<String> options) {}

@@ -11,7 +11,7 @@ import java.util.List;
 /// @param repairable whether the pool can be repaired in place
 /// @param snapshots the number of snapshots that were compared
 /// @param coveredBytes the pool's data that was compared
-/// @param uncoveredBytes the rest of its data, for which no checksum was available
+/// @param uncoveredBytes the rest of its data, which has no checksum and was only read
 /// @param affected the volumes and snapshots that have or had damage
 /// @param damagedBackups the backups that were made from damaged data
 /// @param modified the snapshots that differ from their backups where they may have been written
@@ -48,7 +48,7 @@ public record ScrubReport(
   /// Summarizes the result in one line.
   public String summary() {
     long damaged = affected.stream().filter(volume -> !volume.damaged().isEmpty()).count();
-    return "compared %s in %s, %s not covered; %s"
+    return "compared %s in %s, %s not covered and only read; %s"
         .formatted(
             HumanFormat.bytes(coveredBytes),
             HumanFormat.count(snapshots, "snapshot"),

@@ -18,13 +18,15 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.CommandFailed;
 import io.lumeo.storage.StorageSystemException.Damaged;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.DamageMark;
+import io.lumeo.storage.content.DataChecksums;
+import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;
@@ -36,7 +38,9 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntConsumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Restores a backup into a pool of any storage system, as a read-only snapshot. Not thread-safe.
 ///
@@ -68,6 +72,12 @@ public final class SnapshotDownloader {
 
   private boolean isSalvaging;
 
+  /// The volume that the snapshot will belong to: the backup's, or the one recovered from it.
+  private final String origin;
+
+  private boolean isRecovering;
+  private Optional<Volume> sharedBase = Optional.empty();
+
   /// A restored snapshot, and what it lacks.
   ///
   /// @param lost the ranges that could not be restored, which read as zeroes
@@ -91,13 +101,31 @@ public final class SnapshotDownloader {
     this.pool = pool;
     this.progress = progress;
     targetSpace = new TargetSpaceChecker(target, pool);
+    origin =
+        inventory
+            .volume(backup.volumeUuid())
+            .or(() ->
+                inventory.volumes().stream()
+                    .filter(one ->
+                        one.tags().contains(VolumeTags.backupHistory(backup.history()))
+                            && !VolumeTags.isInTrash(one.tags()))
+                    .findFirst())
+            .map(Volume::uuid)
+            .orElse(backup.volumeUuid());
     relatives =
         inventory.volumes().stream()
             .filter(one -> one.pool().equals(pool.uuid()) && !VolumeTags.isInTrash(one.tags()))
-            .filter(one ->
-                (one.isSnapshot() || one.isIncompleteCopy())
-                    && backup.volumeUuid().equals(one.origin()))
+            .filter(
+                one -> (one.isSnapshot() || one.isIncompleteCopy()) && origin.equals(one.origin()))
             .toList();
+  }
+
+  /// Makes the snapshot a [temporary one][VolumeTags#RECOVERY_BASE] of a recovery.
+  ///
+  /// @param base another volume's snapshot, with which it shares all blocks that are equal
+  public void forRecovery(Optional<Volume> base) {
+    isRecovering = true;
+    sharedBase = base.filter(one -> one.sizeBytes() <= layout.sizeBytes());
   }
 
   /// Restores the snapshot, unless the pool has it.
@@ -130,8 +158,7 @@ public final class SnapshotDownloader {
         warnings.addAll(found.warnings());
       }
     }
-    relatives.forEach(
-        one -> damaged.putIfAbsent(one.uuid(), DamageMark.ranges(DamageMark.in(one.tags()))));
+    relatives.forEach(one -> damaged.putIfAbsent(one.uuid(), VolumeDamage.rangesOf(one)));
     return List.copyOf(warnings);
   }
 
@@ -156,12 +183,14 @@ public final class SnapshotDownloader {
         }
       }
     }
-    var base = closestSnapshot();
+    var base = closestSnapshot().or(() -> sharedBase);
     var slots =
         base.isPresent()
             ? differingSlots(base.get().uuid(), base.get().sizeBytes())
             : image.table().dataSlots();
-    targetSpace.check(layout.rangesOf(withData(slots)));
+    if (sharedBase.isEmpty()) {
+      targetSpace.check(layout.rangesOf(withData(slots)));
+    }
     var tags =
         sectorSizes()
             .addTo(
@@ -170,6 +199,9 @@ public final class SnapshotDownloader {
                     VolumeTags.content(identity(backup.tree()))));
     Optional.ofNullable(image.metadata().luksHeaderBytes())
         .ifPresent(bytes -> tags.add(VolumeTags.encrypted(bytes)));
+    if (isRecovering) {
+      tags.add(VolumeTags.RECOVERY_BASE);
+    }
     var copy =
         begin(
             new Change.BeginCopy(
@@ -178,7 +210,7 @@ public final class SnapshotDownloader {
                 layout.sizeBytes(),
                 base.map(Volume::uuid).orElse(null),
                 identity(backup.snapshotUuid()),
-                backup.volumeUuid(),
+                origin,
                 backup.takenAt(),
                 tags),
             applier);
@@ -189,9 +221,12 @@ public final class SnapshotDownloader {
             () -> {
               if (base.isPresent()) {
                 extend(copy, base.get().sizeBytes(), applier);
-                zero(copy, slots);
+                zero(
+                    copy,
+                    layout.rangesOf(
+                        layout.slotsOf(damaged.getOrDefault(base.get().uuid(), List.of()))));
               }
-              return fetch(copy, slots);
+              return fetch(copy, slots, base.isPresent());
             });
     requireMatch(sealAndVerify(copy, applier));
     return complete(copy, name, fetched, base.map(Volume::name), applier);
@@ -236,7 +271,7 @@ public final class SnapshotDownloader {
                 new TreeSet<>(List.of(tag))),
             applier);
     try (var _ = (Cleanup) () -> applier.applyOrThrow(target, new Change.Purge(copy))) {
-      long fetched = fetch(copy, slots);
+      long fetched = fetch(copy, slots, false);
       applier.applyOrThrow(target, new Change.SealCopy(copy));
       requireMatch(differingSlots(copy, layout.sizeBytes()).isEmpty());
       return fetched;
@@ -320,13 +355,12 @@ public final class SnapshotDownloader {
     var slots =
         differingSlots(
             ranges -> target.open(partial.uuid(), ranges, true), layout.rangesOf(dataSlots));
-    var stale = (BitSet) slots.clone();
+
     if (VolumeTags.copyBaseIn(partial.tags()).isPresent()) {
       dataSlots.flip(0, layout.slots());
-      stale.or(dataSlots);
+      slots.or(dataSlots);
     }
-    zero(partial.uuid(), stale);
-    return fetch(partial.uuid(), slots);
+    return fetch(partial.uuid(), slots, true);
   }
 
   /// Deletes the copy if it differs from the backup.
@@ -401,73 +435,134 @@ public final class SnapshotDownloader {
     return result;
   }
 
-  private void zero(String copy, BitSet slots) throws StorageSystemException {
-    for (var batch : VolumeRange.batches(layout.rangesOf(slots))) {
+  private void zero(String copy, List<VolumeRange> ranges) throws StorageSystemException {
+    for (var batch : VolumeRange.batches(ranges)) {
       try (var channel = target.open(copy, batch, true)) {
         channel.zero();
       }
     }
   }
 
-  /// Downloads slots that are zeroes in the copy, and returns their size. A batch consists of whole
-  /// slots, because its size is a multiple of every blob size.
-  private long fetch(String copy, BitSet slots) throws StorageSystemException {
+  /// Makes slots of the copy equal to the backup, and returns the bytes downloaded. A batch
+  /// consists of whole slots, because its size is a multiple of every blob size.
+  ///
+  /// @param hasContent false if the slots are known to be zeroes
+  private long fetch(String copy, BitSet slots, boolean hasContent) throws StorageSystemException {
     lostSlots.clear();
     var ranges = layout.rangesOf(withData(slots));
+    if (hasContent) {
+      zero(copy, VolumeRange.subtract(layout.rangesOf(slots), ranges));
+    }
     long totalBytes = VolumeRange.totalBytes(ranges);
     var done = new AtomicLong();
     for (var batch : VolumeRange.batches(ranges)) {
-      targetSpace.checkNow(batch);
-      try (var channel = target.open(copy, batch, true);
-          var downloads =
-              new TaskPipeline(Math.min(IN_FLIGHT_BYTES / layout.blobBytes(), 32), progress)) {
-        long position = 0;
-        for (int slot : layout.slotsOf(batch).stream().toArray()) {
-          long at = position;
-          downloads.submit(() -> {
-            byte[] content;
-            try {
-              content = image.read(slot);
-            } catch (Damaged e) {
-              if (!isSalvaging) {
-                throw new Damaged(
-                    e.problem().detail() + "; --salvage restores the rest",
-                    e,
-                    e.problem().remedies().toArray(Remedy[]::new));
-              }
-              return () -> lostSlots.set(slot);
-            }
-            return () -> {
-              writeSparse(channel, at, content);
-              progress.report("restore", done.addAndGet(content.length), totalBytes);
-            };
-          });
-          position += layout.lengthBytes(slot);
-        }
-        downloads.awaitAll();
-      }
+      fetchBatch(
+          copy,
+          batch,
+          hasContent,
+          bytes -> progress.report("restore", done.addAndGet(bytes), totalBytes));
+    }
+    if (hasContent) {
+      zero(copy, layout.rangesOf(lostSlots));
     }
     return done.get();
   }
 
-  private static void writeSparse(VolumeRangeChannel channel, long position, byte[] content)
+  private void fetchBatch(
+      String copy, List<VolumeRange> batch, boolean hasContent, IntConsumer onSlot)
       throws StorageSystemException {
-    for (int begin = 0; begin < content.length; ) {
-      int end = begin;
-      while (end < content.length
-          && end - begin < VolumeRangeChannel.MAX_IO_BYTES
-          && !isZeroBlock(content, end)) {
-        end = Math.min(content.length, end + BLOCK_BYTES);
+    var slots = layout.slotsOf(batch).stream().toArray();
+    try {
+      targetSpace.checkNow(batch);
+    } catch (StorageSystemException.OutOfSpace full) {
+      if (sharedBase.isEmpty() || slots.length == 1) {
+        throw full;
       }
-      if (end > begin) {
-        channel.write(position + begin, ByteBuffer.wrap(content).slice(begin, end - begin));
+      // Most blocks of these slots may stay shared.
+      var first = List.of(new VolumeRange(0, layout.offset(slots[slots.length / 2])));
+      fetchBatch(copy, VolumeRange.intersect(batch, first), hasContent, onSlot);
+      fetchBatch(copy, VolumeRange.subtract(batch, first), hasContent, onSlot);
+      return;
+    }
+
+    var emptied = new ArrayList<VolumeRange>();
+    try (var channel = target.open(copy, batch, true);
+        var downloads =
+            new TaskPipeline(Math.min(IN_FLIGHT_BYTES / layout.blobBytes(), 32), progress)) {
+      long position = 0;
+      for (int slot : slots) {
+        long at = position;
+        downloads.submit(() -> {
+          var content = downloadSlot(slot).orElse(null);
+          return content == null
+              ? () -> lostSlots.set(slot)
+              : () -> {
+                var present = hasContent ? read(channel, at, content.length) : null;
+                writeChanges(channel, at, present, content)
+                    .forEach(range ->
+                        emptied.add(
+                            new VolumeRange(
+                                layout.offset(slot) + range.offset(), range.lengthBytes())));
+                onSlot.accept(content.length);
+              };
+        });
+        position += layout.lengthBytes(slot);
       }
-      begin = end > begin ? end : begin + BLOCK_BYTES;
+      downloads.awaitAll();
+    }
+    zero(copy, VolumeRange.normalize(emptied, layout.sizeBytes()));
+  }
+
+  /// Empty if a salvage has to leave the slot out.
+  private Optional<byte[]> downloadSlot(int slot) throws StorageSystemException {
+    try {
+      return Optional.of(image.read(slot));
+    } catch (Damaged e) {
+      if (!isSalvaging) {
+        throw new Damaged(
+            e.problem().detail() + "; --salvage restores the rest",
+            e,
+            e.problem().remedies().toArray(Remedy[]::new));
+      }
+      return Optional.empty();
     }
   }
 
-  private static boolean isZeroBlock(byte[] content, int offset) {
-    int length = Math.min(BLOCK_BYTES, content.length - offset);
-    return Arrays.equals(content, offset, offset + length, ZEROES, 0, length);
+  private static byte[] read(VolumeRangeChannel channel, long position, int length)
+      throws StorageSystemException {
+    var bytes = ByteBuffer.allocate(length);
+    while (bytes.hasRemaining()) {
+      bytes.put(
+          channel.read(
+              position + bytes.position(),
+              Math.min(bytes.remaining(), VolumeRangeChannel.MAX_IO_BYTES)));
+    }
+    return bytes.array();
+  }
+
+  /// Writes only the blocks that differ, so that the others stay shared or unallocated.
+  ///
+  /// @param present null for zeroes
+  /// @return the ranges of the slot that must become holes
+  private static List<VolumeRange> writeChanges(
+      VolumeRangeChannel channel, long position, byte @Nullable [] present, byte[] content)
+      throws StorageSystemException {
+    var written = new ArrayList<VolumeRange>();
+    var emptied = new ArrayList<VolumeRange>();
+    for (int at = 0; at < content.length; at += BLOCK_BYTES) {
+      int end = Math.min(content.length, at + BLOCK_BYTES);
+      boolean isZero = Arrays.equals(content, at, end, ZEROES, 0, end - at);
+      if (present == null ? !isZero : !Arrays.equals(content, at, end, present, at, end)) {
+        (isZero ? emptied : written).add(new VolumeRange(at, end - at));
+      }
+    }
+    for (var run :
+        DataChecksums.units(
+            VolumeRange.normalize(written, content.length), VolumeRangeChannel.MAX_IO_BYTES)) {
+      channel.write(
+          position + run.offset(),
+          ByteBuffer.wrap(content).slice((int) run.offset(), (int) run.lengthBytes()));
+    }
+    return emptied;
   }
 }

@@ -13,6 +13,7 @@ import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.content.DataChecksums;
 import io.lumeo.storage.content.DataRepair;
 import io.lumeo.storage.content.MappedRange;
+import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
 import java.io.InterruptedIOException;
@@ -40,6 +41,8 @@ final class SnapshotScrubber {
 
   /// The most damaged data that is examined at once.
   private static final int EXAMINED_BYTES = 8 << 20;
+
+  private static final int READ_BYTES = 512 << 10;
 
   final DamageTracker tracker;
   final Set<String> errors = new LinkedHashSet<>();
@@ -137,7 +140,8 @@ final class SnapshotScrubber {
                   .formatted(image.backup().name()));
         }
       }
-      if (differences.removeIf(difference -> written.get(difference.slot()))) {
+      if (differences.removeIf(difference -> written.get(difference.slot()))
+          && VolumeDamage.of(snapshot).isEmpty()) {
         modified.add(image.backup().name());
       }
       dropDamageOfBackup(snapshot, image, differences);
@@ -168,6 +172,27 @@ final class SnapshotScrubber {
         }
       }
     }
+  }
+
+  /// Reads ranges that no backup covers, and returns their unreadable blocks.
+  List<DamagedBlock> findUnreadable(Volume volume, List<VolumeRange> ranges)
+      throws StorageSystemException {
+    var units = DataChecksums.units(ranges, READ_BYTES);
+    throttle((int) VolumeRange.totalBytes(units));
+    var checksums = system.checksums(volume.uuid(), ranges, READ_BYTES).iterator();
+    var blocks = new ArrayList<DamagedBlock>();
+    for (var unit : units) {
+      if (checksums.next().equals(DataChecksums.UNREADABLE)) {
+        var parts = DataChecksums.units(List.of(unit), MappedRange.UNIT_BYTES);
+        var sectors = tracker.sectors(volume, parts);
+        parts.stream()
+            .map(part ->
+                new DamagedBlock(part, sectors.getOrDefault(part.offset(), List.of()), List.of()))
+            .filter(block -> block.actual().contains(DataChecksums.UNREADABLE))
+            .forEach(blocks::add);
+      }
+    }
+    return blocks;
   }
 
   private List<Difference> read(Volume snapshot, BackupImage image, BitSet slots)

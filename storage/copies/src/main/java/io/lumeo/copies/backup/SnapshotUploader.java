@@ -18,6 +18,7 @@ import io.lumeo.storage.StorageSystemException.Damaged;
 import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.DamageMark;
+import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.Timeline;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -53,15 +54,17 @@ public final class SnapshotUploader {
   /// @param policy see [VolumeBackup#policy]
   /// @param retention the Object Lock to set on everything that the backup needs; or null
   /// @param provenance null for a backup of the data alone, which no installation owns
+  /// @param group see [VolumeBackup#group]
   public record UploadOptions(
       String name,
       @Nullable String policy,
       @Nullable ObjectLockRequest retention,
-      @Nullable Provenance provenance) {
+      @Nullable Provenance provenance,
+      @Nullable BackupGroup group) {
     /// The options without a provenance.
     public UploadOptions(
         String name, @Nullable String policy, @Nullable ObjectLockRequest retention) {
-      this(name, policy, retention, null);
+      this(name, policy, retention, null, null);
     }
   }
 
@@ -144,7 +147,7 @@ public final class SnapshotUploader {
   public UploadResult upload(
       UploadOptions options, SnapshotCopier.ChangeApplier applier, ProgressMonitor progress)
       throws StorageSystemException {
-    if (!DamageMark.in(snapshot.tags()).isEmpty()) {
+    if (!VolumeDamage.rangesOf(snapshot).isEmpty()) {
       // A rollback or a write may have replaced the damaged data since the last scrub. If a mark
       // cannot be removed, it refuses the backup.
       new DamageTracker(source, snapshot.pool(), applier, _ -> {}).recheck();
@@ -184,8 +187,8 @@ public final class SnapshotUploader {
   }
 
   private void checkIntact(Volume current) throws Damaged {
-    DamageMark.checkIntact(
-        "back up", new VolumeNameResolver(inventory).address(snapshot).path(), current.tags());
+    VolumeDamage.checkIntact(
+        "back up", new VolumeNameResolver(inventory).address(snapshot).path(), current);
   }
 
   private UploadPlan plan(SnapshotWriter writer, Predicate<BackupVersion> isKnown)
@@ -284,6 +287,7 @@ public final class SnapshotUploader {
   /// accepted damage lacks it.
   private static boolean equalsItsBackups(Volume snapshot) {
     return !snapshot.tags().contains(DamageMark.ACCEPTED)
+        && !snapshot.tags().contains(VolumeTags.SALVAGED)
         && DamageMark.healedIn(snapshot.tags()).size() < DamageTracker.MAX_MARKS;
   }
 
@@ -352,8 +356,14 @@ public final class SnapshotUploader {
     if (options.policy() != null) {
       values.put(VolumeBackup.POLICY, options.policy());
     }
+    if (snapshot.tags().contains(VolumeTags.SALVAGED)) {
+      values.put(VolumeTags.SALVAGED, true);
+    }
     var tags = new ArrayList<>(List.of("lumeo"));
     values.forEach((name, value) -> tags.add(name + "=" + value));
+    if (options.group() != null) {
+      tags.addAll(options.group().tags());
+    }
     if (options.provenance() != null) {
       tags.addAll(options.provenance().version().tags());
     }

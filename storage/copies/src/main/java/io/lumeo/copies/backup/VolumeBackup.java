@@ -30,6 +30,9 @@ import org.jspecify.annotations.Nullable;
 /// @param tree the ID of its content, in hexadecimal
 /// @param history the UUID of the volume, or of the one that it was recovered from
 /// @param sequence orders the snapshots of one volume without a clock; null if its system has none
+/// @param group null unless its policy takes snapshots together
+/// @param salvaged whether it was made from a damaged snapshot, and has zeroes for what was
+///   unreadable
 public record VolumeBackup(
     String id,
     String host,
@@ -44,7 +47,9 @@ public record VolumeBackup(
     String tree,
     String history,
     @Nullable Long sequence,
-    BackupVersion version) {
+    BackupVersion version,
+    @Nullable BackupGroup group,
+    boolean salvaged) {
   static final String VOLUME = "lumeo.volume";
   static final String SNAPSHOT = "lumeo.snapshot";
   static final String VOLUME_UUID = "lumeo.volume-uuid";
@@ -88,7 +93,9 @@ public record VolumeBackup(
                   .filter(NUMBER.asMatchPredicate())
                   .map(Long::valueOf)
                   .orElse(null),
-              BackupVersion.of(snapshot)));
+              BackupVersion.of(snapshot),
+              BackupGroup.of(snapshot).orElse(null),
+              snapshot.tag(VolumeTags.SALVAGED).isPresent()));
     } catch (NoSuchElementException _) {
       return Optional.empty();
     }

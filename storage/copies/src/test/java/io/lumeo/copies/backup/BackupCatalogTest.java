@@ -96,9 +96,11 @@ class BackupCatalogTest {
             new TreeSet<>(List.of("web")),
             1L,
             Map.of(),
-            List.of(new RecoveryManifest.PersistentMount("/home", List.of("ro"))));
+            List.of(new RecoveryManifest.PersistentMount("/home", List.of("ro"))),
+            null);
     var manifest =
-        new RecoveryManifest("here", "/backup", List.of(properties), null, List.of("hosts: []"));
+        new RecoveryManifest(
+            "here", "/backup", List.of(properties), null, List.of("hosts: []"), null);
 
     var backup =
         new SnapshotUploader(it.host, it.host.contents(), snapshot, it.repository)
@@ -107,7 +109,8 @@ class BackupCatalogTest {
                     "monday",
                     null,
                     null,
-                    new SnapshotUploader.Provenance(version, manifest, _ -> true)),
+                    new SnapshotUploader.Provenance(version, manifest, _ -> true),
+                    null),
                 BackupFixture.APPLIER,
                 BackupFixture.QUIET)
             .backup();

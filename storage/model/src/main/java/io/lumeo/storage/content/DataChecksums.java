@@ -16,6 +16,9 @@ public final class DataChecksums {
   /// Stands for the checksum of data that the disk cannot read.
   public static final String UNREADABLE = "unreadable";
 
+  /// Stands for the content of blocks that a metadata repair has lost.
+  public static final String UNMAPPED = "unmapped";
+
   private static final int FINGERPRINT_LENGTH = 16;
 
   private DataChecksums() {}

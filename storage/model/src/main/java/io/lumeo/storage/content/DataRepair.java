@@ -5,8 +5,10 @@ import java.util.Base64;
 
 /// A request to replace damaged sectors, on condition that they still have the damaged content.
 ///
-/// @param damaged the [fingerprint][DataChecksums#fingerprint] of that content
-/// @param base64 the good data, which must not cross a multiple of [MappedRange#UNIT_BYTES]
+/// @param damaged the [fingerprint][DataChecksums#fingerprint] of that content, or
+///   [DataChecksums#UNMAPPED] to refill whole data blocks
+/// @param base64 the good data, which must otherwise not cross a multiple of
+///   [MappedRange#UNIT_BYTES]
 /// @param evenIfWritten whether to repair a block that the volume has written since its last
 ///   snapshot
 public record DataRepair(long offset, String damaged, String base64, boolean evenIfWritten) {

@@ -7,6 +7,8 @@ import java.util.List;
 /// @param checks the outcome of each check, in order
 /// @param copied the files that were copied out
 public record SnapshotInspectionReport(List<CheckOutcome> checks, List<String> copied) {
+  /// The check that is reported, as passed, if a copy has lost privileges.
+  public static final String PRIVILEGES = "privileges";
 
   /// The verdict of a check.
   public enum Verdict {

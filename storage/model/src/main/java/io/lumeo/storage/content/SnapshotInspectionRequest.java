@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// @param downloadTo an existing local file, or null. It receives the one regular file that
 ///   `copyOut` names, and nothing is written on the host
 /// @param sectorBytes the sector size to present the content with; null for that of the device
+/// @param keepsPrivileges whether the copies keep setuid bits, file capabilities and device nodes
 public record SnapshotInspectionRequest(
     String snapshot,
     boolean checkFileSystem,
@@ -29,7 +30,8 @@ public record SnapshotInspectionRequest(
     List<String> copyOut,
     @Nullable Path copyTo,
     @Nullable Path downloadTo,
-    @Nullable Integer sectorBytes) {
+    @Nullable Integer sectorBytes,
+    boolean keepsPrivileges) {
   /// A guest controls its file sizes, and must not be able to fill the local disk.
   public static final long MAX_DOWNLOAD_BYTES = 256L << 20;
 
@@ -53,7 +55,7 @@ public record SnapshotInspectionRequest(
       List<String> copyOut,
       @Nullable Path copyTo,
       @Nullable Path downloadTo) {
-    this(snapshot, checkFileSystem, sentinels, checksums, copyOut, copyTo, downloadTo, null);
+    this(snapshot, checkFileSystem, sentinels, checksums, copyOut, copyTo, downloadTo, null, false);
   }
 
   /// A copy with the [sector size][VolumeTags#sectorSize] that the snapshot's tags record.
@@ -66,6 +68,7 @@ public record SnapshotInspectionRequest(
         copyOut,
         copyTo,
         downloadTo,
-        VolumeTags.sectorSizeIn(tags).orElse(null));
+        VolumeTags.sectorSizeIn(tags).orElse(null),
+        keepsPrivileges);
   }
 }

@@ -17,6 +17,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Builds and parses Lumeo's internal volume tags. They are stored with the volume, by LVM or in
@@ -49,6 +50,12 @@ public final class VolumeTags {
 
   /// Marks a snapshot for which the virtual machine that uses the volume was frozen or shut off.
   public static final String QUIESCED = "lumeo.quiesced";
+
+  /// Marks a snapshot that a recovery needs only until it has restored all volumes.
+  public static final String RECOVERY_BASE = "lumeo.recovery-base";
+
+  /// Marks the copy of a damaged snapshot, which has zeroes for what was unreadable.
+  public static final String SALVAGED = "lumeo.salvaged";
 
   /// Separates a UUID from the ID of an [#attachment] in the name of an NBD export.
   public static final char ATTACHMENT_SEPARATOR = '#';
@@ -324,12 +331,13 @@ public final class VolumeTags {
     return TAKEN_FOR + Sha256.hex(destination + " " + name).substring(0, 16);
   }
 
-  /// Whether a user has set the tag: it is not internal, or it is a limit or a local grant. A
-  /// client's grant is excluded, because restoring a backup must not undo the revocation of a
+  /// Whether a tag is backed up and restored with its volume: a user or a container plug-in has set
+  /// it. A client's grant is excluded, because restoring a backup must not undo the revocation of a
   /// certificate.
-  public static boolean isSetByUser(String tag) {
+  public static boolean isRestorable(String tag) {
     return !isInternal(tag)
         || IoLimitTags.isLimit(tag)
+        || Stream.of("lumeo.csi.", "lumeo.docker.").anyMatch(tag::startsWith)
         || VolumeGrant.parse(tag).filter(it -> it.key() == null).isPresent();
   }
 

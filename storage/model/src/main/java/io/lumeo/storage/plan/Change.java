@@ -1,8 +1,10 @@
 package io.lumeo.storage.plan;
 
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
 import java.time.Duration;
 import java.time.Instant;
@@ -62,6 +64,8 @@ public sealed interface Change {
       case ShrinkVolume c -> c.volume();
       case SetPoolOptions c -> c.pool();
       case SendPoolMessage c -> c.pool();
+      case ClearErrors c -> c.pool();
+      case ResolveDamage c -> c.volume();
     };
   }
 
@@ -113,14 +117,28 @@ public sealed interface Change {
   ///
   /// @param quotaBytes the maximum pool space that it may use; null to inherit the source's quota
   /// @param options as in [CreateVolume]; omitted ones are inherited from the source
+  /// @param uuid the UUID of the lost volume that it replaces, or null for a new one; needs
+  ///   [io.lumeo.storage.StorageCapability#RESTORE_UUID]
   record CreateClone(
       String source,
       String name,
       boolean active,
       SortedSet<String> tags,
       @Nullable Long quotaBytes,
-      SortedMap<String, String> options)
+      SortedMap<String, String> options,
+      @OmitIfNull @Nullable String uuid)
       implements Change {
+    /// A clone with a new UUID.
+    public CreateClone(
+        String source,
+        String name,
+        boolean active,
+        SortedSet<String> tags,
+        @Nullable Long quotaBytes,
+        SortedMap<String, String> options) {
+      this(source, name, active, tags, quotaBytes, options, null);
+    }
+
     /// A clone with the options of its source.
     public CreateClone(
         String source,
@@ -278,6 +296,17 @@ public sealed interface Change {
   /// Rebuilds a thin pool's damaged metadata and keeps the old metadata. A second repair is
   /// rejected: any remaining damage needs manual recovery.
   record RepairPoolMetadata(String pool) implements Change {}
+
+  /// Resets a pool's [error counts][Pool#ioErrors], and forgets where the disk has failed. Data
+  /// that is known to be lost or wrong stays damaged.
+  record ClearErrors(String pool) implements Change {}
+
+  /// Declares the present content of a volume's [damaged
+  /// ranges][io.lumeo.storage.content.VolumeDamage] valid.
+  ///
+  /// @param includesUnreadable false to resolve only what a metadata repair has lost
+  record ResolveDamage(String volume, List<VolumeRange> ranges, boolean includesUnreadable)
+      implements Change {}
 
   record AddDevices(String pool, List<String> devices) implements Change {}
 

@@ -47,6 +47,8 @@ public final class DataLossWarning {
           case Change.CreateSnapshot _,
               Change.CreateSnapshots _,
               Change.SetQuota _,
+              Change.ClearErrors _,
+              Change.ResolveDamage _,
               Change.SetVolumeOptions _,
               Change.SetPoolOptions _,
               Change.CreateClone _,

@@ -1,6 +1,9 @@
 package io.lumeo.storage.plan;
 
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.Sha256;
+import io.lumeo.common.json.Json;
+import io.lumeo.common.json.JsonRecordMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,6 +19,11 @@ import java.util.stream.Stream;
 public record StateFingerprint(
     String machineId, List<String> macAddresses, String path, long inode) {
   private static final String PERMANENT_ADDRESS = "0";
+  private static final String MOVES = "moves.json";
+  private static final int MAX_BYTES = 1 << 20;
+
+  /// The fingerprints that a directory had before it was moved. A copy has another `current` one.
+  public record Moves(List<StateFingerprint> earlier, StateFingerprint current) {}
 
   /// The fingerprint of a directory on this machine.
   ///
@@ -34,18 +42,56 @@ public record StateFingerprint(
   ///
   /// @throws IOException if a directory is inaccessible
   public boolean isCopyOf(StateFingerprint recorded) throws IOException {
+    if (!differsFrom(recorded)) {
+      return false;
+    }
+    for (var before : earlier()) {
+      if (before.hasIdentityOf(recorded)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /// Makes a new copy of a state directory count as the directory itself, which must not be used
+  /// again.
+  ///
+  /// @throws IOException if a directory is inaccessible
+  public static void recordMove(Path from, Path to) throws IOException {
+    var old = of(from);
+    StateFileWriter.writePrivate(
+        to.resolve(MOVES),
+        Json.write(
+            new Moves(Stream.concat(old.earlier().stream(), Stream.of(old)).toList(), of(to))));
+  }
+
+  private List<StateFingerprint> earlier() throws IOException {
+    if (!Files.exists(Path.of(path, MOVES))) {
+      return List.of();
+    }
+    try (var directory = TrustedDirectory.open(Path.of(path))) {
+      var moves =
+          JsonRecordMapper.fromStoredTree(
+              Json.read(MOVES, directory.read(MOVES, MAX_BYTES)), Moves.class);
+      return differsFrom(moves.current) ? List.of() : moves.earlier;
+    }
+  }
+
+  private boolean differsFrom(StateFingerprint recorded) throws IOException {
     var original = Path.of(recorded.path);
-    return inode != recorded.inode
-        || (!machineId.isEmpty()
-            && !recorded.machineId.isEmpty()
-            && !machineId.equals(recorded.machineId))
-        || (!macAddresses.isEmpty()
-            && !recorded.macAddresses.isEmpty()
-            && Collections.disjoint(macAddresses, recorded.macAddresses))
+    return !hasIdentityOf(recorded)
         // The clone of a whole file system has the same inode numbers.
         || (Files.exists(original)
             && inodeOf(original) == inode
             && !Files.isSameFile(original, Path.of(path)));
+  }
+
+  private boolean hasIdentityOf(StateFingerprint other) {
+    return inode == other.inode
+        && (machineId.isEmpty() || other.machineId.isEmpty() || machineId.equals(other.machineId))
+        && (macAddresses.isEmpty()
+            || other.macAddresses.isEmpty()
+            || !Collections.disjoint(macAddresses, other.macAddresses));
   }
 
   private static long inodeOf(Path directory) throws IOException {

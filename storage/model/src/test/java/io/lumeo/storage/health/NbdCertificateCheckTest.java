@@ -44,7 +44,7 @@ class NbdCertificateCheckTest {
     assertThat(grant.principal()).isEqualTo("key:" + grant.key());
     assertThat(VolumeTags.forDisplay(List.of(grant.tag())))
         .containsExactly("granted to client web1 (read-only)");
-    assertThat(VolumeTags.isSetByUser(grant.tag())).isFalse();
+    assertThat(VolumeTags.isRestorable(grant.tag())).isFalse();
   }
 
   private static VolumeGrant grant(String client, int days) {

@@ -24,13 +24,13 @@ class BackupTagsTest {
   @Test
   void onlyUserTagsAndGrantsAreRecovered() {
     assertThat(List.of("web", "lumeo.grant-user=qemu", "lumeo.grant-group=kvm"))
-        .allMatch(VolumeTags::isSetByUser);
+        .allMatch(VolumeTags::isRestorable);
     assertThat(
             List.of(
                 VolumeTags.attachedTo("node"),
                 VolumeTags.restoredFrom("1234"),
                 VolumeTags.hold("me")))
-        .noneMatch(VolumeTags::isSetByUser);
+        .noneMatch(VolumeTags::isRestorable);
   }
 
   @Test

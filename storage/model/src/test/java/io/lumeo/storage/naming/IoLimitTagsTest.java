@@ -13,7 +13,7 @@ class IoLimitTagsTest {
     var tags = IoLimitTags.of(limits);
     assertThat(IoLimitTags.parse(tags)).isEqualTo(limits);
     assertThat(VolumeTags.forDisplay(tags)).containsExactly("limited to 500 IOPS and 20 MiB/s");
-    assertThat(tags).allMatch(VolumeTags::isSetByUser);
+    assertThat(tags).allMatch(VolumeTags::isRestorable);
     assertThat(IoLimitTags.of(IoLimits.NONE)).isEmpty();
   }
 

@@ -1,0 +1,258 @@
+package io.lumeo.thin.disk;
+
+import io.lumeo.block.BlockDevice;
+import io.lumeo.block.ExtentVisitor;
+import io.lumeo.block.StorageException;
+import io.lumeo.block.WriteZeroesMode;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Copies a [PoolDisk] while it is in use, as `pvmove` does. Every change and flush goes to both
+/// devices, so a region is copied once however much is written, and switching needs no pause.
+///
+/// An error of the target fails only the copy, until [#requireInSync]. Thread-safe.
+public final class DiskMirror implements BlockDevice {
+  /// The unit of locking. A write waits at most for the copy of one region.
+  public static final int REGION_BYTES = 4 << 20;
+
+  private static final int PAGE_BYTES = 4096;
+
+  private final PoolDisk disk;
+  private final BlockDevice source;
+  private final BlockDevice target;
+  private final List<ReentrantLock> regions =
+      Stream.generate(() -> new ReentrantLock(true)).limit(256).toList();
+  private volatile @Nullable IOException targetFailure;
+  private boolean isTargetRequired;
+
+  private interface RangeChange {
+    void apply(BlockDevice device, long offset, long lengthBytes) throws IOException;
+  }
+
+  DiskMirror(PoolDisk disk, BlockDevice source, BlockDevice target) {
+    this.disk = disk;
+    this.source = source;
+    this.target = target;
+  }
+
+  /// Copies a range within one region, and verifies it by reading the target's medium.
+  ///
+  /// @param buffer of two regions
+  /// @return the bytes that are unreadable, which are recorded in the disk's error log
+  /// @throws IOException if the target has failed
+  public long copy(long offset, long lengthBytes, MemorySegment buffer) throws IOException {
+    requireHealthyTarget();
+    matchSize();
+    return tryCopy(offset, lengthBytes, buffer, true)
+        ? 0
+        : copyPages(offset, lengthBytes, buffer, true);
+  }
+
+  /// Tries again to copy an unreadable range, without the page cache, whose pages may be larger
+  /// than the damage.
+  ///
+  /// @param buffer of two regions
+  /// @throws IOException if the target has failed
+  public void retry(long offset, long lengthBytes, MemorySegment buffer) throws IOException {
+    copyPages(offset, lengthBytes, buffer, false);
+  }
+
+  /// Makes the copy durable. From now on a change fails unless it reaches both devices, so that
+  /// either can become the pool's.
+  ///
+  /// @throws IOException if the target has missed a change
+  public void requireInSync() throws IOException {
+    onTarget(BlockDevice::flush);
+    synchronized (this) {
+      requireHealthyTarget();
+      isTargetRequired = true;
+    }
+  }
+
+  /// Leaves one of the devices to the disk, and closes the other.
+  ///
+  /// @throws IOException if closing fails
+  public void end(boolean usesTarget) throws IOException {
+    disk.replace(usesTarget ? target : source);
+    (usesTarget ? source : target).close();
+  }
+
+  @Override
+  public long sizeBytes() {
+    return source.sizeBytes();
+  }
+
+  @Override
+  public void read(long offset, MemorySegment into) throws IOException {
+    source.read(offset, into);
+  }
+
+  @Override
+  public void readUncached(long offset, MemorySegment into) throws IOException {
+    source.readUncached(offset, into);
+  }
+
+  @Override
+  public void extents(long offset, long lengthBytes, ExtentVisitor visitor) throws IOException {
+    source.extents(offset, lengthBytes, visitor);
+  }
+
+  @Override
+  public Optional<HostSpace> hostSpace() throws IOException {
+    return source.hostSpace();
+  }
+
+  @Override
+  public void write(long offset, MemorySegment data) throws IOException {
+    onBoth(
+        offset,
+        data.byteSize(),
+        (device, at, length) -> device.write(at, data.asSlice(at - offset, length)));
+  }
+
+  /// The pool does not zero a new block that is a hole in the source, so the target must read as
+  /// zeroes even if it cannot punch holes.
+  @Override
+  public void discard(long offset, long lengthBytes) throws IOException {
+    writeZeroes(offset, lengthBytes, WriteZeroesMode.MAY_PUNCH);
+  }
+
+  @Override
+  public void writeZeroes(long offset, long lengthBytes, WriteZeroesMode mode) throws IOException {
+    onBoth(offset, lengthBytes, (device, at, length) -> device.writeZeroes(at, length, mode));
+  }
+
+  @Override
+  public void allocate(long offset, long lengthBytes) throws IOException {
+    onBoth(offset, lengthBytes, BlockDevice::allocate);
+  }
+
+  @Override
+  public void extend(long newSizeBytes) throws IOException {
+    source.extend(newSizeBytes);
+    onTarget(BlockDevice::flush);
+  }
+
+  @Override
+  public void flush() throws IOException {
+    source.flush();
+    onTarget(BlockDevice::flush);
+  }
+
+  @Override
+  public void close() throws IOException {
+    try (source) {
+      target.close();
+    }
+  }
+
+  /// Each failed read is slow and wears the disk, so bisection would cost more. Clients can write
+  /// between two pages.
+  private long copyPages(long offset, long lengthBytes, MemorySegment buffer, boolean cached)
+      throws IOException {
+    long lostBytes = 0;
+    for (long at = offset; at < offset + lengthBytes; ) {
+      long length = Math.min(PAGE_BYTES - at % PAGE_BYTES, offset + lengthBytes - at);
+      lostBytes += tryCopy(at, length, buffer, cached) ? 0 : length;
+      at += length;
+    }
+    return lostBytes;
+  }
+
+  /// Returns false if the source is unreadable.
+  private boolean tryCopy(long offset, long lengthBytes, MemorySegment buffer, boolean cached)
+      throws IOException {
+    var data = buffer.asSlice(0, lengthBytes);
+    var lock = regionAt(offset);
+    lock.lock();
+    try {
+      try {
+        if (cached) {
+          source.read(offset, data);
+        } else {
+          source.readUncached(offset, data);
+        }
+      } catch (StorageException unusable) {
+        throw unusable;
+      } catch (IOException unreadable) {
+        if (lengthBytes <= PAGE_BYTES) {
+          disk.recordUncopied(offset, offset + lengthBytes, unreadable);
+        }
+        return false;
+      }
+      writeVerified(offset, data, buffer.asSlice(REGION_BYTES, lengthBytes));
+      disk.recordCopied(offset, lengthBytes);
+      return true;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void writeVerified(long offset, MemorySegment data, MemorySegment stored)
+      throws IOException {
+    target.write(offset, data);
+
+    target.readUncached(offset, stored);
+    if (data.mismatch(stored) >= 0) {
+      throw new StorageException.Damaged(
+          "the new disk returned other data than was written at byte %d; use another disk"
+              .formatted(offset + data.mismatch(stored)));
+    }
+  }
+
+  private void onBoth(long offset, long lengthBytes, RangeChange change) throws IOException {
+    for (long done = 0; done < lengthBytes; ) {
+      long at = offset + done;
+      long length = Math.min(lengthBytes - done, REGION_BYTES - at % REGION_BYTES);
+      var lock = regionAt(at);
+      lock.lock();
+      try {
+        change.apply(source, at, length);
+        onTarget(device -> change.apply(device, at, length));
+      } finally {
+        lock.unlock();
+      }
+      done += length;
+    }
+  }
+
+  private void onTarget(PoolDisk.DeviceAction action) throws IOException {
+    try {
+      if (targetFailure == null) {
+        matchSize();
+        action.on(target);
+      }
+    } catch (IOException failure) {
+      synchronized (this) {
+        if (isTargetRequired) {
+          throw failure;
+        }
+        targetFailure = failure;
+      }
+    }
+  }
+
+  private void matchSize() throws IOException {
+    if (target.sizeBytes() < source.sizeBytes()) {
+      synchronized (this) {
+        target.extend(source.sizeBytes());
+      }
+    }
+  }
+
+  private void requireHealthyTarget() throws IOException {
+    var failure = targetFailure;
+    if (failure != null) {
+      throw failure;
+    }
+  }
+
+  private ReentrantLock regionAt(long offset) {
+    return regions.get((int) (offset / REGION_BYTES % regions.size()));
+  }
+}

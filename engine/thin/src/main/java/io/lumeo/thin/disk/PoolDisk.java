@@ -1,0 +1,211 @@
+package io.lumeo.thin.disk;
+
+import io.lumeo.block.BlockDevice;
+import io.lumeo.block.ExtentVisitor;
+import io.lumeo.block.StorageException;
+import io.lumeo.block.WriteZeroesMode;
+import io.lumeo.thin.disk.DiskErrorCounts.Operation;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.lang.foreign.MemorySegment;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.locks.StampedLock;
+import java.util.stream.Stream;
+
+/// A pool's data or metadata device. All of the pool's I/O passes here, so that no error goes
+/// unrecorded, and so that the device can be replaced while it is in use. Thread-safe.
+public final class PoolDisk implements BlockDevice {
+  private static final int GATES = 64;
+
+  private final DiskErrorLog errors;
+  private final boolean isData;
+
+  /// Each operation holds one in shared mode, so that [#replace] can wait for it. The last is for
+  /// flushes: no write may queue behind a replacement that waits for one.
+  private final List<StampedLock> gates =
+      Stream.generate(StampedLock::new).limit(GATES + 1).toList();
+
+  private volatile BlockDevice device;
+
+  private interface DeviceCall<T> {
+    T on(BlockDevice device) throws IOException;
+  }
+
+  interface DeviceAction {
+    void on(BlockDevice device) throws IOException;
+  }
+
+  /// Takes ownership of the device.
+  ///
+  /// @param isData whether the log's ranges refer to this device
+  public PoolDisk(BlockDevice device, DiskErrorLog errors, boolean isData) {
+    this.device = device;
+    this.errors = errors;
+    this.isData = isData;
+  }
+
+  /// Starts to repeat every change on an empty device, and takes ownership of that.
+  public DiskMirror mirrorTo(BlockDevice target) {
+    var mirror = new DiskMirror(this, device, target);
+    replace(mirror);
+    return mirror;
+  }
+
+  @Override
+  public long sizeBytes() {
+    return device.sizeBytes();
+  }
+
+  @Override
+  public boolean isReadOnly() {
+    return device.isReadOnly();
+  }
+
+  @Override
+  public void read(long offset, MemorySegment target) throws IOException {
+    requireNotLost(offset, target.byteSize());
+    run(Operation.READ, offset, target.byteSize(), disk -> disk.read(offset, target));
+  }
+
+  @Override
+  public void readUncached(long offset, MemorySegment target) throws IOException {
+    requireNotLost(offset, target.byteSize());
+    run(Operation.READ, offset, target.byteSize(), disk -> disk.readUncached(offset, target));
+    if (isBad(offset, target.byteSize())) {
+      errors.markReadable(offset, offset + target.byteSize());
+    }
+  }
+
+  @Override
+  public boolean tryRead(long offset, MemorySegment target) throws IOException {
+    return !isBad(offset, target.byteSize())
+        && call(Operation.READ, offset, target.byteSize(), disk -> disk.tryRead(offset, target));
+  }
+
+  @Override
+  public void write(long offset, MemorySegment source) throws IOException {
+    overwrite(offset, source.byteSize(), disk -> disk.write(offset, source));
+  }
+
+  @Override
+  public void writeThrough(long offset, MemorySegment source) throws IOException {
+    overwrite(offset, source.byteSize(), disk -> disk.writeThrough(offset, source));
+  }
+
+  @Override
+  public void discard(long offset, long lengthBytes) throws IOException {
+    overwrite(offset, lengthBytes, disk -> disk.discard(offset, lengthBytes));
+  }
+
+  @Override
+  public void writeZeroes(long offset, long lengthBytes, WriteZeroesMode mode) throws IOException {
+    overwrite(offset, lengthBytes, disk -> disk.writeZeroes(offset, lengthBytes, mode));
+  }
+
+  /// A pool allocates only new data blocks, whose earlier content no longer matters.
+  @Override
+  public void allocate(long offset, long lengthBytes) throws IOException {
+    overwrite(offset, lengthBytes, disk -> disk.allocate(offset, lengthBytes));
+  }
+
+  @Override
+  public void flush() throws IOException {
+    run(Operation.FLUSH, 0, 0, BlockDevice::flush);
+  }
+
+  @Override
+  public void extend(long newSizeBytes) throws IOException {
+    run(Operation.WRITE, 0, 0, disk -> disk.extend(newSizeBytes));
+  }
+
+  @Override
+  public void extents(long offset, long lengthBytes, ExtentVisitor visitor) throws IOException {
+    run(Operation.READ, 0, 0, disk -> disk.extents(offset, lengthBytes, visitor));
+  }
+
+  @Override
+  public Optional<HostSpace> hostSpace() throws IOException {
+    return call(Operation.READ, 0, 0, BlockDevice::hostSpace);
+  }
+
+  @Override
+  public void close() throws IOException {
+    device.close();
+  }
+
+  /// Returns when no operation uses the previous device.
+  void replace(BlockDevice next) {
+    device = next;
+    gates.forEach(gate -> gate.unlockWrite(gate.writeLock()));
+  }
+
+  void recordUncopied(long begin, long end, IOException failure) {
+    errors.record(
+        Operation.READ, failure, isData ? new BadRange(begin, end, BadRange.State.UNCOPIED) : null);
+  }
+
+  void recordCopied(long offset, long lengthBytes) {
+    if (isBad(offset, lengthBytes)) {
+      errors.markCopied(offset, offset + lengthBytes);
+    }
+  }
+
+  private void overwrite(long offset, long lengthBytes, DeviceAction action) throws IOException {
+    run(Operation.WRITE, offset, lengthBytes, action);
+    if (isBad(offset, lengthBytes)) {
+      flush(); // or a power failure would leave zeroes that count as good
+      errors.markGood(offset, offset + lengthBytes);
+    }
+  }
+
+  private boolean isBad(long offset, long lengthBytes) {
+    return isData && !errors.rangesIn(offset, offset + lengthBytes).isEmpty();
+  }
+
+  private void requireNotLost(long offset, long lengthBytes) throws IOException {
+    if (isData && errors.isLost(offset, offset + lengthBytes)) {
+      throw new IOException(
+          "cannot read the pool's data at %d+%d: it was unreadable when the pool was moved"
+              .formatted(offset, lengthBytes));
+    }
+  }
+
+  private void run(Operation operation, long offset, long lengthBytes, DeviceAction action)
+      throws IOException {
+    call(
+        operation,
+        offset,
+        lengthBytes,
+        disk -> {
+          action.on(disk);
+          return true;
+        });
+  }
+
+  private <T> T call(Operation operation, long offset, long lengthBytes, DeviceCall<T> call)
+      throws IOException {
+    var gate =
+        operation == Operation.FLUSH
+            ? gates.getLast()
+            : gates.get((int) (Thread.currentThread().threadId() % GATES));
+    try {
+      long stamp = gate.readLock();
+      try {
+        return call.on(device);
+      } finally {
+        gate.unlockRead(stamp);
+      }
+    } catch (StorageException | InterruptedIOException notTheMedium) {
+      throw notTheMedium;
+    } catch (IOException failure) {
+      errors.record(
+          operation,
+          failure,
+          isData && lengthBytes > 0
+              ? new BadRange(offset, offset + lengthBytes, BadRange.State.FAILED)
+              : null);
+      throw failure;
+    }
+  }
+}

@@ -1,0 +1,2 @@
+/// The disks under a pool: their errors, and their replacement while the pool is in use.
+package io.lumeo.thin.disk;

@@ -1,0 +1,81 @@
+package io.lumeo.service.backup;
+
+import io.lumeo.copies.SalvagedSnapshotView;
+import io.lumeo.service.OperationResult;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.service.snapshot.ResolvedSnapshot;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.DamageMark;
+import io.lumeo.storage.content.VolumeDamage;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import java.io.IOException;
+import java.util.List;
+
+/// Runs a copy or a backup, and salvages the snapshot if it turns out to be damaged. An intact one
+/// is transferred as usual.
+///
+/// @param result that of the transfer
+/// @param damage the ranges that have zeroes or wrong data in the result; empty if it is exact
+record SalvageTransfer<T>(T result, List<VolumeRange> damage) {
+  interface Transfer<T> {
+    T of(ResolvedSnapshot source) throws StorageSystemException, IOException;
+  }
+
+  /// @param salvages false to fail instead, with the advice to salvage
+  static <T> SalvageTransfer<T> run(
+      ServiceContext context, ResolvedSnapshot source, boolean salvages, Transfer<T> transfer)
+      throws StorageSystemException, IOException {
+    try {
+      return new SalvageTransfer<>(transfer.of(source), List.of());
+    } catch (StorageSystemException.CommandFailed | StorageSystemException.Unreachable failure) {
+      var snapshot = current(source, failure);
+      if (!salvages) {
+        if (!VolumeDamage.rangesOf(snapshot).isEmpty()) {
+          context.warn(
+              "%s is damaged; --salvage transfers the rest of it".formatted(source.name()));
+        }
+        throw failure;
+      }
+      context.warn("salvaging after this error: " + failure.problem().detail());
+      var view = new SalvagedSnapshotView(source.host().system(), snapshot);
+      var result =
+          transfer.of(
+              new ResolvedSnapshot(
+                  source.host().with(view),
+                  source.configuration(),
+                  new VolumeNameResolver(view.inventory()),
+                  view.snapshot(),
+                  source.name()));
+      return new SalvageTransfer<>(result, view.damage());
+    }
+  }
+
+  /// One row for each damaged range.
+  List<OperationResult> damageResults(ResolvedSnapshot source) {
+    return damage.stream()
+        .map(range ->
+            VolumeRestore.resultOf(
+                source.system(),
+                source.name(),
+                DamageMark.describe(List.of(range)) + " could not be salvaged",
+                damage))
+        .toList();
+  }
+
+  private static Volume current(ResolvedSnapshot source, StorageSystemException failure)
+      throws StorageSystemException {
+    try {
+      return source
+          .host()
+          .system()
+          .basicInventory()
+          .volume(source.snapshot().uuid())
+          .orElse(source.snapshot());
+    } catch (StorageSystemException unreachable) {
+      failure.addSuppressed(unreachable);
+      throw failure;
+    }
+  }
+}

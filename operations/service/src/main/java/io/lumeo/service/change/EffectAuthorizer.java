@@ -1,0 +1,163 @@
+package io.lumeo.service.change;
+
+import io.lumeo.agent.backup.RepositorySession;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.settings.BackupSettings;
+import io.lumeo.configuration.settings.PolicySettings;
+import io.lumeo.copies.backup.BackupCatalog;
+import io.lumeo.copies.backup.ScrubMode;
+import io.lumeo.filesystem.FstabFile;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.IoExceptionMapper;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.plan.Change;
+import java.io.IOException;
+import java.nio.file.Files;
+
+/// Authorizes a request by its effect, whichever command or endpoint causes it. Only an
+/// administrator may give one volume the content of another, send other data through a policy's
+/// hooks and destinations, change when existing backups expire, or give up damaged data.
+public record EffectAuthorizer(ServiceContext context) {
+  /// Authorizes a change of storage.
+  ///
+  /// @throws StorageSystemException.Denied if the caller may not have its effect
+  public void authorize(StorageSystem system, Change change) throws StorageSystemException {
+    var name =
+        change instanceof Change.CreateClone clone
+            ? clone.name()
+            : change instanceof Change.Rename rename ? rename.newName() : null;
+    if (name != null && !context.requester().isAdministrator() && isMountedAtBoot(name)) {
+      requireAdministrator(
+          "give other content the name '%s', which this host mounts at boot".formatted(name));
+    }
+    if (change instanceof Change.RollBack rollback && !context.requester().isAdministrator()) {
+      var inventory = system.basicInventory();
+      // A clone has had the content of its origin, so its users learn nothing from that.
+      if (!isDerived(inventory, rollback.snapshot(), rollback.volume())
+          && !isDerived(inventory, rollback.volume(), rollback.snapshot())) {
+        requireAdministrator(
+            "roll a volume back to a snapshot of another volume, which its users could then read");
+      }
+    }
+  }
+
+  /// Authorizes an edit of policies. It asks for confirmation if existing backups get another
+  /// retention.
+  ///
+  /// @throws StorageSystemException.Denied if the caller may not have its effect
+  /// @throws IOException if the caller declines
+  public void authorize(Configuration before, Configuration after)
+      throws StorageSystemException, IOException {
+    for (var policy : after.policies()) {
+      var old = before.policies().stream().filter(one -> one.id().equals(policy.id())).findFirst();
+      if (old.isPresent()
+          && !isPlain(old.get())
+          && !(old.get().volumes().equals(policy.volumes())
+              && old.get().except().equals(policy.except()))) {
+        requireAdministrator(
+            "change the volumes of policy '%s', which runs hook commands or sends snapshots elsewhere"
+                .formatted(policy.id()));
+      }
+      for (var backups : policy.backups()) {
+        boolean isRescheduled =
+            old.filter(one -> !one.timetable().equals(policy.timetable())).isPresent();
+        if (old.stream().flatMap(one -> one.backups().stream()).noneMatch(backups::equals)
+            || (isRescheduled && keepsByCount(backups))) {
+          authorizeRetention(after, policy, backups);
+        }
+      }
+    }
+  }
+
+  /// Authorizes a manual run of a policy.
+  ///
+  /// @throws StorageSystemException.Denied if the caller may not have its effect
+  public void authorizeRun(PolicySettings policy) throws StorageSystemException {
+    if (policy.backups().stream().anyMatch(EffectAuthorizer::keepsByCount)) {
+      requireAdministrator(
+          "run policy '%s', because each run can delete an older backup".formatted(policy.id()));
+    }
+  }
+
+  /// Authorizes a scrub.
+  ///
+  /// @throws StorageSystemException.Denied if the caller may not have its effect
+  public void authorize(ScrubMode mode) throws StorageSystemException {
+    if (mode == ScrubMode.REPAIR_COPIES || mode == ScrubMode.ACCEPT) {
+      requireAdministrator("accept damage or repair its copies");
+    }
+  }
+
+  /// A policy knows its backups by its ID, so a new one inherits those of a removed namesake.
+  private void authorizeRetention(
+      Configuration configuration, PolicySettings policy, BackupSettings settings)
+      throws StorageSystemException, IOException {
+    var catalog = new BackupCatalog(configuration.state(), context::warn);
+    var contents = catalog.read();
+    if (contents.owned().isEmpty()) {
+      return;
+    }
+    String affected;
+    try (var session =
+        new RepositorySession(
+            settings.repository(), false, context.secrets(), catalog, context.time())) {
+      var backups =
+          session
+              .list()
+              .filter(backup ->
+                  settings.id().equals(backup.policy()) && contents.owns(backup.version()))
+              .backups();
+      if (backups.isEmpty()) {
+        return;
+      }
+      affected =
+          "%s in %s"
+              .formatted(HumanFormat.count(backups.size(), "existing backup"), settings.name());
+    } catch (StorageSystemException failure) {
+      affected =
+          "any earlier backups of a policy '%s' in %s, which cannot be listed (%s)"
+              .formatted(policy.id(), settings.name(), failure.getMessage());
+    }
+    requireAdministrator("change the retention of " + affected);
+    context.confirm(
+        "the retention of policy '%s' (%s) will apply to %s, and may delete some"
+            .formatted(policy.id(), String.join(", ", settings.retention().describe()), affected));
+  }
+
+  private void requireAdministrator(String effect) throws StorageSystemException.Denied {
+    if (!context.requester().isAdministrator()) {
+      throw new StorageSystemException.Denied(
+          "only an administrator can %s; ask one to do it".formatted(effect));
+    }
+  }
+
+  private static boolean isDerived(Inventory inventory, String uuid, String origin) {
+    return inventory.volume(uuid).filter(volume -> origin.equals(volume.origin())).isPresent();
+  }
+
+  private static boolean isPlain(PolicySettings policy) {
+    return policy.before().isEmpty()
+        && policy.after().isEmpty()
+        && policy.domain().isEmpty()
+        && policy.copies().isEmpty()
+        && policy.backups().isEmpty();
+  }
+
+  /// Then more runs mean a shorter history.
+  private static boolean keepsByCount(BackupSettings backups) {
+    return backups.retention().last() > 1;
+  }
+
+  private static boolean isMountedAtBoot(String name) throws StorageSystemException {
+    try {
+      return Files.isReadable(FstabFile.SYSTEM.file())
+          && FstabFile.SYSTEM.entries().stream()
+              .anyMatch(entry -> entry.source().replaceFirst(".*[:/]", "").equals(name));
+    } catch (IOException e) {
+      throw IoExceptionMapper.map("read " + FstabFile.SYSTEM.file(), e);
+    }
+  }
+}

@@ -1,0 +1,42 @@
+package io.lumeo.storage.content;
+
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.Volume;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// A damaged range that a pool has recorded itself. A scrub adds [DamageMark]s for data that is
+/// readable but wrong.
+///
+/// @param lostWith null if reading the range fails. Otherwise a metadata repair has lost its
+///   mappings, it reads as zeroes, and all volumes with this value have lost the same content
+public record VolumeDamage(VolumeRange range, @Nullable String lostWith) {
+  /// The damage that a volume's pool has recorded.
+  public static List<VolumeDamage> of(Volume volume) {
+    return Objects.requireNonNullElse(volume.attributes().damage(), List.of());
+  }
+
+  /// All known damage of a volume, merged and in ascending order.
+  public static List<VolumeRange> rangesOf(Volume volume) {
+    return VolumeRange.union(DamageMark.ranges(DamageMark.in(volume.tags())), ranges(of(volume)));
+  }
+
+  /// The ranges, merged and in ascending order.
+  public static List<VolumeRange> ranges(List<VolumeDamage> damage) {
+    return damage.stream().map(one -> List.of(one.range)).reduce(List.of(), VolumeRange::union);
+  }
+
+  /// Checks that reading a volume returns no wrong data. An unreadable range fails by itself, and
+  /// an incremental transfer may not need it.
+  ///
+  /// @param action what is refused: `back up`
+  /// @throws StorageSystemException.Damaged if it would
+  public static void checkIntact(String action, String name, Volume volume)
+      throws StorageSystemException.Damaged {
+    if (!DamageMark.in(volume.tags()).isEmpty()
+        || of(volume).stream().anyMatch(one -> one.lostWith != null)) {
+      throw DamageMark.refusal(action, name, rangesOf(volume));
+    }
+  }
+}
