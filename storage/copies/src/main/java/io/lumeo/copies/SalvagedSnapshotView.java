@@ -17,7 +17,6 @@ import io.lumeo.storage.naming.VolumeTags;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -38,20 +37,29 @@ public final class SalvagedSnapshotView extends ForwardingStorageSystem {
   public SalvagedSnapshotView(StorageSystem system, Volume damaged) {
     super(system);
     this.damaged = damaged;
-    var fields = new HashMap<String, @Nullable Object>();
-    fields.put("damage", null);
-    fields.put("alias", null);
+    var old = damaged.attributes();
+    var withoutAliasOrDamage =
+        new Volume.Attributes(
+            old.address(),
+            old.quotaBytes(),
+            old.externalOrigin(),
+            old.exclusiveBytes(),
+            old.dataPool(),
+            old.sequence());
     salvaged =
         JsonRecordMapper.with(
             damaged,
             Map.of(
                 "uuid",
-                    UUID.nameUUIDFromBytes(
-                            ("unreadable " + damaged.uuid()).getBytes(StandardCharsets.UTF_8))
-                        .toString(),
-                "name", damaged.name() + "-salvaged",
-                "tags", VolumeTags.withInherited(List.of(VolumeTags.SALVAGED), damaged.tags()),
-                "attributes", JsonRecordMapper.with(damaged.attributes(), fields)));
+                UUID.nameUUIDFromBytes(
+                        ("unreadable " + damaged.uuid()).getBytes(StandardCharsets.UTF_8))
+                    .toString(),
+                "name",
+                damaged.name() + "-salvaged",
+                "tags",
+                VolumeTags.withInherited(List.of(VolumeTags.SALVAGED), damaged.tags()),
+                "attributes",
+                withoutAliasOrDamage));
   }
 
   /// The added snapshot.
