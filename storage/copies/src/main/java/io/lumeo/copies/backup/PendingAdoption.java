@@ -5,7 +5,7 @@ import io.lumeo.storage.StorageSystemException;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// What an installation has taken over from another one that may still exist.
+/// Records what an installation has taken over from another one that may still exist.
 ///
 /// @param isCopy whether its state directory was copied. Its backups continue, but a recovery does
 ///   not choose them by itself
