@@ -51,7 +51,10 @@ test('an operator backs up and verifies a volume, but cannot read or delete the 
   const { page } = visit;
   await visit.go('/volumes/local/office');
   await page.getByRole('button', { name: 'Back up now' }).click();
+  await page.getByLabel(/^Salvage/).check();
+  const request = page.waitForRequest((sent) => sent.method() === 'POST' && sent.url().endsWith('/backups'));
   await visit.confirm('Back up');
+  expect((await request).postDataJSON()).toMatchObject({ salvage: true });
   const backups = page.getByRole('region', { name: 'Backups', exact: true });
   await backups.getByText('Not verified').waitFor();
   await backups.getByRole('button', { name: /^Verify: / }).click();

@@ -100,8 +100,11 @@ function notesOf(task: Task): string[] {
   return task.verb === 'migration.cancel' ? ((task.result as Schemas['CancelledMigration'] | null)?.notes ?? []) : damageOf(task).slice(0, MAX_NOTES);
 }
 
-/** The damage that a verification of backups has found. */
+/** The damage that a salvage or a verification of backups has found. */
 function damageOf({ verb, result }: Task): string[] {
+  if (verb === 'repository.backup') {
+    return (result as Schemas['BackupResult'] | null)?.damage?.map(({ offset, lengthBytes }) => `bytes ${offset}–${offset + lengthBytes - 1} could not be salvaged`) ?? [];
+  }
   const report = verb === 'backup.verify' || verb === 'repository.verify' ? (result as Schemas['VerificationReport'] | null) : null;
   return report?.damage.map(({ message }) => message) ?? [];
 }

@@ -443,6 +443,7 @@ export const en = {
     now: 'Back up now',
     backUp: 'Back up',
     backUpTo: 'Back up to',
+    salvage: 'Salvage: store zeroes for unreadable data instead of failing',
     nowAbout: 'Takes a snapshot, and uploads only the data that the repository lacks.',
     source: 'Source',
     manual: 'Manual',

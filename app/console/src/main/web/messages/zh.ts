@@ -440,6 +440,7 @@ export const zh: Messages = {
     now: '立即备份',
     backUp: '备份',
     backUpTo: '备份到',
+    salvage: '抢救：用零代替无法读取的数据，而不是失败',
     nowAbout: '创建快照，并只上传仓库中缺少的数据。',
     source: '来源',
     manual: '手动',

@@ -8,7 +8,7 @@ import { backupPath } from '../backups.ts';
 import { bytes, moment } from '../format.ts';
 import { Action } from '../components/action.tsx';
 import type { Closing } from '../components/dialog.tsx';
-import { Choice, Dialog, Opener, TextField } from '../components/dialog.tsx';
+import { Check, Choice, Dialog, Opener, TextField } from '../components/dialog.tsx';
 import { work } from '../components/task.tsx';
 import { Command } from '../components/widgets.tsx';
 import { go, to } from '../router.tsx';
@@ -104,12 +104,14 @@ function BackUpDialog({ repository, volume, names, onClose }: BackUpProps & Clos
   const volumes = useStorage('volumes').data?.filter(canSnapshot) ?? [];
   const [target, setTarget] = useState(repository ?? names[0] ?? '');
   const [chosen, setChosen] = useState('');
+  const [salvage, setSalvage] = useState(false);
   const source = volume ?? volumes.find(({ uuid }) => uuid === chosen);
-  const backUp = (): Promise<null> => run(to('repositories', target, 'backups'), { system: source?.system, volume: source?.uuid });
+  const backUp = (): Promise<null> => run(to('repositories', target, 'backups'), { system: source?.system, volume: source?.uuid, salvage });
   return (
     <Dialog title={t.backups.now} action={t.backups.backUp} isReady={source !== undefined} onClose={onClose} onDo={backUp}>
       {!volume && <Choice label={t.volume} value={chosen} onChange={setChosen} of={volumes.map(({ uuid, system, path }) => [uuid, `${system}:${path}`])} />}
       <Choice label={t.backups.repository} hint={t.backups.nowAbout} value={target} onChange={setTarget} of={names.map((name) => [name, name])} />
+      <Check label={t.backups.salvage} value={salvage} onChange={setSalvage} />
     </Dialog>
   );
 }

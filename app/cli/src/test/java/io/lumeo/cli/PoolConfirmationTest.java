@@ -176,6 +176,7 @@ class PoolConfirmationTest {
     asking.add("volume mount"); // not destructive; prompts only for another user's pool
     asking.add("snapshot mount");
     asking.add("volume attach");
+    asking.add("pool move"); // only from a read-only disk; see FailingDiskIT
     assertThat(commands.ofPools("--yes", "--dir")).isEqualTo(asking);
     assertThat(commands.ofPools("--dry-run", "--dir")).isEqualTo(DRY.keySet());
     assertThat(commands.having("--dry-run")).containsAll(commands.ofPools("--yes", "--dir"));

@@ -274,4 +274,42 @@ class BackupApiTest {
         .isEqualTo(200);
     server.create("POST", volumes + "/theirs/rollback", json("snapshot", "mine@mine-1"));
   }
+
+  @Test
+  void anOperatorCannotGiveOtherDataToAnAdministratorsHooks() throws Exception {
+    var volumes = "/api/v1/systems/local/volumes";
+    server.create("POST", volumes, json("name", "public-1", "origin", "vol0"));
+    var policy =
+        "  - {id: hooked, volumes: [{name: public-*}, {tags: [public]}], schedule: '@weekly', after: [{command: [/bin/true]}]}\n";
+    var text =
+        server
+            .create("GET", "/api/v1/configuration", "")
+            .field("text")
+            .replace("\npolicies:\n", "\npolicies:\n" + policy);
+    server.create(
+        "PUT", "/api/v1/configuration", "{\"text\": %s}".formatted(Json.writeString(text)));
+    var operator = bearer("operator", "");
+
+    for (var request :
+        List.of(
+            List.of("POST", volumes, json("name", "public-2", "origin", "vol0")),
+            List.of("PATCH", volumes + "/vol0", json("name", "public-2")),
+            List.of("PATCH", volumes + "/vol0", "{\"tags\": [\"public\"]}"))) {
+      assertThat(
+              server
+                  .ask(request.get(0), request.get(1), request.get(2), "Authorization", operator)
+                  .body())
+          .contains("only an administrator can put");
+    }
+    assertThat(
+            server
+                .ask(
+                    "POST",
+                    volumes,
+                    json("name", "public-2", "origin", "public-1"),
+                    "Authorization",
+                    operator)
+                .status())
+        .isEqualTo(201);
+  }
 }

@@ -1,8 +1,8 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.cli.ByteSize;
-import io.lumeo.cli.CliChangeOptions;
 import io.lumeo.cli.CliSession;
+import io.lumeo.cli.DestructiveChangeOptions;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.pool.PoolMoveService;
@@ -35,7 +35,7 @@ final class PoolMoveCommand implements Callable<Integer> {
       description = "The most to copy per second (default: no limit).")
   private @Nullable ByteSize readLimit;
 
-  @Mixin private CliChangeOptions options = new CliChangeOptions();
+  @Mixin private DestructiveChangeOptions options = new DestructiveChangeOptions();
 
   PoolMoveCommand(CliSession session) {
     this.session = session;

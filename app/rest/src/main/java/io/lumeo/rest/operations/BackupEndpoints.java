@@ -20,6 +20,7 @@ import io.lumeo.service.backup.RepositoryView;
 import io.lumeo.service.backup.SnapshotCopyDestination;
 import io.lumeo.service.server.StorageSystemRegistry;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.util.List;
@@ -89,7 +90,9 @@ record BackupEndpoints(StorageSystemRegistry systems) implements EndpointGroup {
   /// A new backup.
   ///
   /// @param sentBytes after compression and deduplication
-  public record BackupResult(BackupView backup, long readBytes, long sentBytes) {}
+  /// @param damage the ranges that a salvage has replaced by zeroes
+  public record BackupResult(
+      BackupView backup, long readBytes, long sentBytes, List<VolumeRange> damage) {}
 
   /// A request to restore a backup as a new volume.
   ///
@@ -185,7 +188,10 @@ record BackupEndpoints(StorageSystemRegistry systems) implements EndpointGroup {
                 Boolean.TRUE.equals(wanted.salvage()));
     return ApiResponse.ok(
         new BackupResult(
-            Objects.requireNonNull(done.backup()), done.readBytes(), done.sentBytes()));
+            Objects.requireNonNull(done.backup()),
+            done.readBytes(),
+            done.sentBytes(),
+            done.damage()));
   }
 
   private ApiResponse verify(RequestContext call, List<String> backups)

@@ -18,6 +18,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -261,6 +262,33 @@ class PoolMoveTest {
         });
 
     expectOnlyPoolIn(target);
+  }
+
+  /// Compare OpenZFS#840, where each read error restarts a resilver.
+  @Test
+  void aReadErrorDoesNotRestartTheCopy() throws IOException {
+    badOffset = 90L * BLOCK;
+    var copied = new ArrayList<Long>();
+    move(new PoolMove.Hooks() {}, (done, _) -> copied.add(done));
+
+    assertThat(copied).isSorted();
+    assertThat(copied.getLast()).isBetween((long) VOLUME_BYTES, VOLUME_BYTES + (4L << 20));
+    assertThat(unreadable("v")).containsExactly(90L * BLOCK);
+  }
+
+  /// Compare Longhorn#7103, where a trim during a rebuild frees nothing.
+  @Test
+  void aTrimDuringTheMoveFreesSpace() throws IOException {
+    try (var move = new PoolMove(pool, new PoolMoveRecord("1", source, target));
+        var device = pool.open("v")) {
+      move.copy(PoolProgressMonitor.NONE);
+      device.discard(0, VOLUME_BYTES);
+      move.commit();
+    }
+    model.put("v", new byte[VOLUME_BYTES]);
+
+    expectOnlyPoolIn(target);
+    assertThat(pool.status().dataUsedBytes()).isZero();
   }
 
   @Test

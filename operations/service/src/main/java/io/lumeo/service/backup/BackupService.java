@@ -48,8 +48,13 @@ public record BackupService(ServiceContext context) {
   ///
   /// @param backup null in a dry run
   /// @param sentBytes after compression and deduplication
+  /// @param damage the ranges that a salvage has replaced by zeroes
   public record BackupReport(
-      List<OperationResult> results, @Nullable BackupView backup, long readBytes, long sentBytes) {}
+      List<OperationResult> results,
+      @Nullable BackupView backup,
+      long readBytes,
+      long sentBytes,
+      List<VolumeRange> damage) {}
 
   /// The results of a restore.
   ///

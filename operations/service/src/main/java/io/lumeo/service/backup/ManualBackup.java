@@ -36,7 +36,7 @@ record ManualBackup(ServiceContext context, RepositorySession session, ResolvedS
     }
     session.password();
     if (context.dryRun()) {
-      return new BackupService.BackupReport(List.of(dryRun()), null, 0, 0);
+      return new BackupService.BackupReport(List.of(dryRun()), null, 0, 0, List.of());
     }
     try (var workspace = context.workspace(found.configuration())) {
       var audit = new SnapshotCopyRun(workspace.changes(), workspace.recorder(), context.author());
@@ -73,7 +73,8 @@ record ManualBackup(ServiceContext context, RepositorySession session, ResolvedS
             results,
             BackupView.of(done.backup(), session.catalog().read()),
             done.readBytes(),
-            done.sentBytes());
+            done.sentBytes(),
+            transfer.damage());
       }
     }
   }

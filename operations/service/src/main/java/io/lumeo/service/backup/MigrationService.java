@@ -285,7 +285,8 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
 
     @Override
     public AdmissionCheck guards(Endpoints endpoints) {
-      return ManualChangeChecks.of(context, Optional.of(endpoints.configuration()));
+      return ManualChangeChecks.of(
+          context, endpoints.target().name(), Optional.of(endpoints.configuration()));
     }
 
     /// The audit log must be closed before the configuration is changed.

@@ -161,7 +161,9 @@ public final class ChangeRunner {
 
   private AdmissionCheck.Verdict admit(StorageSystem system, Change change)
       throws StorageSystemException {
-    var verdict = ManualChangeChecks.of(context, target.configuration()).check(system, change);
+    var verdict =
+        ManualChangeChecks.of(context, target.host().name(), target.configuration())
+            .check(system, change);
     requester.setAudited(verdict instanceof AdmissionCheck.Rejected);
     return verdict;
   }

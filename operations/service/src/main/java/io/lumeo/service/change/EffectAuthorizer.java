@@ -1,10 +1,12 @@
 package io.lumeo.service.change;
 
 import io.lumeo.agent.backup.RepositorySession;
+import io.lumeo.agent.runs.VolumeSelection;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.BackupSettings;
 import io.lumeo.configuration.settings.PolicySettings;
+import io.lumeo.configuration.settings.VolumeSelector;
 import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.copies.backup.ScrubMode;
 import io.lumeo.filesystem.FstabFile;
@@ -16,6 +18,11 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /// Authorizes a request by its effect, whichever command or endpoint causes it. Only an
 /// administrator may give one volume the content of another, send other data through a policy's
@@ -82,6 +89,53 @@ public record EffectAuthorizer(ServiceContext context) {
     }
   }
 
+  /// Authorizes the effect of a new name or new tags on the selectors of policies. Operators may
+  /// back up any volume anyway.
+  ///
+  /// @throws StorageSystemException.Denied if hooks or replication would get data that they did not
+  ///   get before
+  public void authorizeSelection(
+      List<PolicySettings> policies, String host, StorageSystem system, Change change)
+      throws StorageSystemException {
+    var guarded = policies.stream().filter(EffectAuthorizer::hasHooksOrCopies).toList();
+    if (guarded.isEmpty() || context.requester().isAdministrator()) {
+      return;
+    }
+    var inventory = system.basicInventory();
+    var subject = inventory.volume(change.subject()).orElse(null);
+    if (subject == null || (subject.isSnapshot() && !(change instanceof Change.CreateClone))) {
+      return;
+    }
+    var name = subject.name();
+    var tags = new TreeSet<>(subject.tags());
+    switch (change) {
+      case Change.Rename rename -> name = rename.newName();
+      case Change.SetTags edit -> {
+        tags.removeAll(edit.remove());
+        tags.addAll(edit.add());
+      }
+      case Change.CreateClone clone -> {
+        name = clone.name();
+        tags = new TreeSet<>(clone.tags());
+      }
+      default -> {
+        return;
+      }
+    }
+    var source =
+        Optional.ofNullable(subject.isSnapshot() ? subject.origin() : subject.uuid())
+            .flatMap(inventory::volume);
+    var pools = VolumeSelection.poolNames(inventory, subject);
+    for (var policy : guarded) {
+      if (selects(policy, host, pools, name, tags)
+          && source.filter(it -> selects(policy, host, pools, it.name(), it.tags())).isEmpty()) {
+        requireAdministrator(
+            "put '%s' under policy '%s', which runs hook commands or sends snapshots elsewhere"
+                .formatted(name, policy.id()));
+      }
+    }
+  }
+
   /// Authorizes a scrub.
   ///
   /// @throws StorageSystemException.Denied if the caller may not have its effect
@@ -138,12 +192,22 @@ public record EffectAuthorizer(ServiceContext context) {
     return inventory.volume(uuid).filter(volume -> origin.equals(volume.origin())).isPresent();
   }
 
-  private static boolean isPlain(PolicySettings policy) {
-    return policy.before().isEmpty()
+  private static boolean selects(
+      PolicySettings policy, String host, List<String> pools, String name, Set<String> tags) {
+    Predicate<VolumeSelector> matches = selector -> selector.matches(host, pools, name, tags);
+    return policy.volumes().stream().anyMatch(matches)
+        && policy.except().stream().noneMatch(matches);
+  }
+
+  private static boolean hasHooksOrCopies(PolicySettings policy) {
+    return !(policy.before().isEmpty()
         && policy.after().isEmpty()
         && policy.domain().isEmpty()
-        && policy.copies().isEmpty()
-        && policy.backups().isEmpty();
+        && policy.copies().isEmpty());
+  }
+
+  private static boolean isPlain(PolicySettings policy) {
+    return !hasHooksOrCopies(policy) && policy.backups().isEmpty();
   }
 
   /// Then more runs mean a shorter history.

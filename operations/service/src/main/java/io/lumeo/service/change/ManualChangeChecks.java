@@ -8,6 +8,7 @@ import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 
 /// The admission checks of manual changes: the caller's permissions and the over-provisioning
@@ -15,9 +16,13 @@ import java.util.Optional;
 public final class ManualChangeChecks {
   private ManualChangeChecks() {}
 
-  public static AdmissionCheck of(ServiceContext context, Optional<Configuration> configuration) {
+  public static AdmissionCheck of(
+      ServiceContext context, String host, Optional<Configuration> configuration) {
     return (system, change) -> {
-      new EffectAuthorizer(context).authorize(system, change);
+      var authorizer = new EffectAuthorizer(context);
+      authorizer.authorize(system, change);
+      authorizer.authorizeSelection(
+          configuration.map(Configuration::policies).orElse(List.of()), host, system, change);
       return configuration.isPresent() && OverProvisioningGuard.appliesTo(change)
           ? checkLimits(context, configuration.get(), system, change)
           : new AdmissionCheck.Allowed();

@@ -104,6 +104,15 @@ public record PoolMoveService(LocalServiceContext context) {
           }
         };
     var references = references(source, target, warnOnce);
+    if (earlier.isEmpty() && !Files.isWritable(source)) {
+      var risk =
+          "%s is not writable, so its pool cannot be marked as moved, and can still be opened with outdated data"
+              .formatted(source);
+      context.confirm(risk);
+      if (context.dryRun()) {
+        context.warn(risk);
+      }
+    }
     if (context.dryRun()) {
       return new PoolMoveReport(
           source,

@@ -75,7 +75,8 @@ public record ResolvedSnapshot(
   SnapshotOperations operations(ServiceContext context, StateDatabaseSession workspace)
       throws IOException {
     var author = context.author();
-    var changes = workspace.changes().guardedBy(ManualChangeChecks.of(context, configuration));
+    var changes =
+        workspace.changes().guardedBy(ManualChangeChecks.of(context, host.name(), configuration));
     return new SnapshotOperations(changes, workspace.recorder(), author.actor(), author.source());
   }
 }

@@ -275,7 +275,9 @@ class FailingDiskIT {
     rig.ok("policy add v --daily");
     ExternalTool.named("mount").run("-o", "bind,ro", rig.pool, rig.pool).expectSuccess();
     try {
-      assertThat(rig.lumeo("pool move " + moved).expectSuccess().stderr())
+      assertThat(rig.lumeo("pool move " + moved).stderr()).contains("cannot be marked", "--yes");
+      assertThat(moved).doesNotExist();
+      assertThat(rig.lumeo("pool move --yes " + moved).expectSuccess().stderr())
           .contains("never use it again");
       rig.ok("pool move " + moved); // as after an interruption
 
