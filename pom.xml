@@ -163,6 +163,7 @@
     <!-- Shared by Surefire and Failsafe. The timeout only ends a hang: no test has a shorter one that a busy machine could exceed. -->
     <tests.jvm>
       --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow
+      --add-exports=java.base/sun.nio.ch=ALL-UNNAMED
       -XX:+EnableDynamicAgentLoading -XX:+UseSerialGC ${tests.compiler} ${tests.pages} -ea
       -Dlumeo.passwordCost=4 -Dlumeo.scryptCost=4 "-Dlumeo.root=${maven.multiModuleProjectDirectory}"
       -Djunit.jupiter.tempdir.factory.default=${tempdir.factory}

@@ -134,7 +134,7 @@ spec:
       containers:
         - name: provisioner
           image: REGISTRY/sig-storage/csi-provisioner:v5.3.0
-          args: ["--csi-address=/csi/csi.sock","--timeout=2m","--http-endpoint=:8081","--node-deployment","--strict-topology","--enable-capacity","--capacity-ownerref-level=0"]
+          args: ["--csi-address=/csi/csi.sock","--timeout=2m","--http-endpoint=:8081","--node-deployment","--strict-topology","--enable-capacity","--capacity-ownerref-level=0","--extra-create-metadata"]
           resources: {"requests":{"cpu":"10m","memory":"32Mi"}}
           startupProbe: {tcpSocket: {port: 8081}, periodSeconds: 5, timeoutSeconds: 15, failureThreshold: 60}
           livenessProbe:

@@ -156,7 +156,7 @@ spec:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
         - name: provisioner
           image: REGISTRY/sig-storage/csi-provisioner:v5.3.0
-          args: ["--csi-address=/csi/csi.sock","--timeout=2m","--http-endpoint=:8082","--leader-election"]
+          args: ["--csi-address=/csi/csi.sock","--timeout=2m","--http-endpoint=:8082","--leader-election","--extra-create-metadata"]
           resources: {"requests":{"cpu":"10m","memory":"32Mi"}}
           startupProbe: {tcpSocket: {port: 8082}, periodSeconds: 5, timeoutSeconds: 15, failureThreshold: 60}
           livenessProbe:

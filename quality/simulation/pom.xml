@@ -46,5 +46,11 @@
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
+    <!-- HolderModelTest runs one model against pools and clusters. -->
+    <dependency>
+      <groupId>io.lumeo</groupId>
+      <artifactId>server</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

@@ -2,7 +2,7 @@
 {{- $elected := list "--leader-election" }}
 {{- $scope := ternary $elected (list "--node-deployment") .Values.shared }}
 {{- $capacity := ternary list (list "--strict-topology" "--enable-capacity" "--capacity-ownerref-level=0") .Values.shared }}
-{{- $sidecars := dict "provisioner" (concat $scope $capacity) "resizer" (append $elected "--handle-volume-inuse-error=false") }}
+{{- $sidecars := dict "provisioner" (concat $scope $capacity (list "--extra-create-metadata")) "resizer" (append $elected "--handle-volume-inuse-error=false") }}
 {{- if .Values.shared }}{{ $_ := set $sidecars "attacher" $elected }}{{ end }}
 {{- if .Values.snapshots }}
 {{- $_ := set $sidecars "snapshotter" (append $scope (printf "--feature-gates=CSIVolumeGroupSnapshot=%t" .Values.groupSnapshots)) }}

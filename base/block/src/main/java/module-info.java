@@ -8,6 +8,7 @@ module io.lumeo.block {
   requires static transitive org.jspecify;
 
   exports io.lumeo.block;
+  exports io.lumeo.block.holder;
   exports io.lumeo.block.linux to
       io.lumeo.cluster.erasure,
       io.lumeo.fuse,

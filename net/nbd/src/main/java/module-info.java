@@ -11,6 +11,4 @@ module io.lumeo.nbd {
   exports io.lumeo.nbd.protocol;
   exports io.lumeo.nbd.client;
   exports io.lumeo.nbd.server;
-
-  uses io.lumeo.nbd.NbdLocalWriterLookup;
 }

@@ -36,7 +36,4 @@ module io.lumeo.service {
   exports io.lumeo.service.snapshot;
   exports io.lumeo.service.vm;
   exports io.lumeo.service.volume;
-
-  provides io.lumeo.nbd.NbdLocalWriterLookup with
-      io.lumeo.service.mount.LocalWriterLookup;
 }

@@ -88,6 +88,10 @@ function Actions({ volume, all }: Of & { all: Located<Volume>[] }) {
           />
         );
       })}
+      {[...new Set(volume.blocked)].map((client) => {
+        const action = `${t.volumes.unblock} (${client})`;
+        return <Opener key={client} label={action} dialog={(onClose) => <Simple volume={volume} verb="unblock" query={{ client }} action={action} onClose={onClose} />} />;
+      })}
       {!isSnapshot && isUnlocked !== null && (isUnlocked ? simple('lock', t.changes.lock) : simple('unlock', t.changes.unlock))}
       {!isSnapshot && declared.length > 0 && (
         <Opener label={t.changes.replicas} dialog={(onClose) => <SetReplicas volume={volume} declared={declared} onClose={onClose} />} />
@@ -264,6 +268,7 @@ function Properties({ volume }: Of) {
           </Fact>
         )}
         {volume.attachedBy.length > 0 && <Fact name={t.volumes.attachedBy}>{volume.attachedBy.join(', ')}</Fact>}
+        {volume.blocked.length > 0 && <Fact name={t.volumes.blocked}>{volume.blocked.join(', ')}</Fact>}
         {volume.isEncrypted && <Fact name={t.volumes.encryption}>LUKS</Fact>}
         {volume.quotaBytes !== null && <Fact name={t.volumes.quota}>{bytes(volume.quotaBytes)}</Fact>}
         {limits && <Fact name={t.ioLimits.title}>{limits}</Fact>}

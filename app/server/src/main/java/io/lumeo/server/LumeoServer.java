@@ -1,5 +1,7 @@
 package io.lumeo.server;
 
+import io.lumeo.accounts.AccountService;
+import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.agent.process.SystemdWatchdogKeepalive;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
@@ -19,7 +21,10 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /// The server process: it serves the API and the console over HTTP, and optionally a pool over NBD.
@@ -36,10 +41,15 @@ public final class LumeoServer implements AutoCloseable {
   private final Optional<ServedPool> pool;
   private final ServerAgentRuntime.Factory factory;
   private final AtomicBoolean isMoving = new AtomicBoolean();
+
+  /// The changes of holders that await their audit record. I/O must not wait for the state
+  /// database.
+  private final Queue<Map.Entry<String, String>> holderChanges = new ConcurrentLinkedQueue<>();
+
   private volatile ManagementServer management;
 
   // Guarded by this.
-  private boolean isManagementOpen = true;
+  private boolean isManagementOpen;
   private boolean isClosed;
 
   /// Takes ownership of the pool; the caller closes it if this fails.
@@ -51,7 +61,31 @@ public final class LumeoServer implements AutoCloseable {
       throws IOException {
     this.pool = pool;
     this.factory = factory;
-    management = ManagementServer.start(directory, address, pool, factory, this::move);
+    synchronized (this) {
+      pool.ifPresent(served ->
+          served.setHolderListener((uuid, description) -> {
+            holderChanges.add(Map.entry(uuid, description));
+            Thread.startVirtualThread(this::auditHolderChanges);
+          }));
+      management = ManagementServer.start(directory, address, pool, factory, this::move);
+      isManagementOpen = true;
+    }
+  }
+
+  private synchronized void auditHolderChanges() {
+    for (var change = holderChanges.poll(); change != null; change = holderChanges.poll()) {
+      LOG.log(Level.INFO, change.getValue());
+      try {
+        if (isManagementOpen && !isClosed) {
+          management.recordEvent(
+              new AuditIntent("nbd", "local", "volume.holders", "", List.of(change.getKey())),
+              AuditResult.DONE,
+              change.getValue());
+        }
+      } catch (IOException | RuntimeException e) { // the database throws unchecked exceptions
+        LOG.log(Level.WARNING, "cannot audit that {0}: {1}", change.getValue(), e.getMessage());
+      }
+    }
   }
 
   /// Opens or creates the pool and serves it, without a management runtime.
@@ -168,6 +202,7 @@ public final class LumeoServer implements AutoCloseable {
   /// an earlier one fails.
   @Override
   public synchronized void close() throws IOException {
+    auditHolderChanges();
     isClosed = true;
     pool.ifPresent(ServedPool::failWaitingWrites);
     Closeable served = pool.isPresent() ? pool.get() : () -> {};
@@ -243,7 +278,8 @@ public final class LumeoServer implements AutoCloseable {
               pool.orElseThrow().directory(), address, pool, factory, this::move);
       isManagementOpen = true;
       management.startManagement();
-      management.recordMove(
+      management.recordEvent(
+          new AuditIntent(AccountService.OWNER, "local", "pool.move", "", List.of("pools/pool")),
           pool.orElseThrow().directory().equals(target) ? AuditResult.DONE : AuditResult.FAILED,
           "move the pool from %s to %s".formatted(source, target));
     } catch (IOException | RuntimeException e) {

@@ -1,5 +1,6 @@
 package io.lumeo.server;
 
+import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.agent.process.SystemdWatchdogKeepalive;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
@@ -203,9 +204,9 @@ final class ManagementServer {
     }
   }
 
-  void recordMove(AuditResult result, String description) throws IOException {
+  void recordEvent(AuditIntent intent, AuditResult result, String description) throws IOException {
     if (operations.isPresent()) {
-      operations.get().recordMove(result, description);
+      operations.get().recordEvent(intent, result, description);
     }
   }
 

@@ -3,7 +3,7 @@ package io.lumeo.server;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.IoLimits;
 import io.lumeo.block.StorageException;
-import io.lumeo.nbd.NbdAttachmentStore;
+import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.nbd.NbdContentId;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportInfo;
@@ -12,12 +12,8 @@ import io.lumeo.nbd.NbdGrant;
 import io.lumeo.nbd.NbdMetadataContext;
 import io.lumeo.pools.NbdExportController;
 import io.lumeo.pools.PoolHandle;
-import io.lumeo.pools.PoolTagUpdater;
 import io.lumeo.server.cluster.ChangedBlocksMetadataContext;
-import io.lumeo.service.client.ReconnectingClientMarker;
-import io.lumeo.service.pool.PoolDirectoryMove;
 import io.lumeo.storage.naming.IoLimitTags;
-import io.lumeo.storage.naming.RemoteAttachmentTags;
 import io.lumeo.storage.naming.VolumeGrant;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
@@ -47,7 +43,6 @@ import org.jspecify.annotations.Nullable;
 /// Snapshots are served read-only by name, but are not listed: a pool has many, and a client that
 /// takes the first export must get a volume. The trash is not served.
 public final class PoolNbdExports implements NbdExportProvider {
-  private static final System.Logger LOG = System.getLogger(PoolNbdExports.class.getName());
 
   /// A disconnect takes a moment to be noticed.
   private static final Duration DISCONNECT_GRACE = Duration.ofSeconds(2);
@@ -60,14 +55,18 @@ public final class PoolNbdExports implements NbdExportProvider {
   private final Map<ThinDeviceId, Integer> open = new HashMap<>(); // guarded by this
   private final Set<ThinDeviceId> reserved = new HashSet<>(); // guarded by this
 
-  private final Map<ThinDeviceId, ReconnectingClientMarker> markers =
-      new HashMap<>(); // guarded by this
-  private boolean stopping; // guarded by this
+  private final PoolHolderStore holders;
 
   /// Exports of a pool that the caller owns and closes after the server.
   public PoolNbdExports(ThinVolumeManager volumes) {
     this.volumes = volumes;
+    this.holders = new PoolHolderStore(volumes);
     volumes.watchVolumes(this::updateIoLimits);
+  }
+
+  @Override
+  public PoolHolderStore holderStore() {
+    return holders;
   }
 
   @Override
@@ -227,40 +226,8 @@ public final class PoolNbdExports implements NbdExportProvider {
 
   private synchronized void leave(ThinDeviceId id) {
     open.computeIfPresent(id, (_, count) -> count == 1 ? null : count - 1);
-    var marker = stopping || open.containsKey(id) ? null : markers.remove(id);
-    try {
-      if (marker != null) {
-        marker.remove();
-      }
-    } catch (IOException e) {
-      LOG.log(System.Logger.Level.WARNING, "cannot forget a client: {0}", e.getMessage());
-    }
+
     notifyAll();
-  }
-
-  /// A full disk must not keep a guest from its volume.
-  private synchronized void mark(ThinDeviceId id, String uuid) {
-    var marker =
-        new ReconnectingClientMarker(
-            volumes.files().catalog().toAbsolutePath().resolveSibling(".").normalize(), uuid);
-    try {
-      if (markers.putIfAbsent(id, marker) == null) {
-        marker.write();
-      }
-    } catch (IOException e) {
-      LOG.log(System.Logger.Level.WARNING, "cannot record a client: {0}", e.getMessage());
-    }
-  }
-
-  /// Keeps the markers of the clients that are disconnected from now on: they wait for a restart.
-  synchronized void beginStop() {
-    stopping = true;
-  }
-
-  /// Commits a move, while no client gets or loses its marker.
-  synchronized void commit(PoolDirectoryMove move) throws IOException {
-    move.commit();
-    markers.replaceAll((_, marker) -> new ReconnectingClientMarker(move.target(), marker.volume()));
   }
 
   /// Applies `change` while the volume has no clients and accepts none.
@@ -340,20 +307,10 @@ public final class PoolNbdExports implements NbdExportProvider {
       String description,
       @Nullable NbdGrant grant,
       Optional<NbdContentId> contentId)
-      implements NbdExport, NbdAttachmentStore {
+      implements NbdExport {
     @Override
-    public NbdAttachmentStore attachmentStore() {
-      return this;
-    }
-
-    @Override
-    public List<String> attachments() throws IOException {
-      return RemoteAttachmentTags.valuesIn(owner.volumes.get(id).tags());
-    }
-
-    @Override
-    public void update(List<String> added, List<String> removed) throws IOException {
-      new PoolTagUpdater(owner.volumes, id).updateAttachments(added, removed);
+    public VolumeHolders holders() {
+      return owner.volumes.holders().get(id);
     }
 
     @Override
@@ -374,13 +331,6 @@ public final class PoolNbdExports implements NbdExportProvider {
           ? new VolumeExport(
               owner, id, name, new MappingCommittingDevice(thin), description, grant, contentId)
           : this;
-    }
-
-    @Override
-    public void expectUncheckedReconnection() {
-      if (!readOnly()) {
-        owner.mark(id, contentId.orElseThrow().uuid());
-      }
     }
 
     @Override

@@ -372,7 +372,7 @@ public final class ServedPool implements Closeable {
   void commit(PoolDirectoryMove move) throws IOException {
     var moved = options.movedTo(move.target());
     var old = options.nbd().socket();
-    exports.commit(move);
+    move.commit();
     formerDirectories.add(directory());
     hasOutdatedCopy = Files.exists(options.files().metadata());
     options = moved;
@@ -396,11 +396,15 @@ public final class ServedPool implements Closeable {
     volumes.failWaitingWrites();
   }
 
+  void setHolderListener(PoolHolderStore.HolderListener listener) {
+    exports.holderStore().setListener(listener);
+  }
+
   /// Finishes requests in flight, commits, and closes the pool.
   @Override
   public void close() throws IOException {
     closing = true;
-    exports.beginStop();
+
     try (volumes;
         reclaimer) {
       nbd.closeForRestart();

@@ -300,15 +300,9 @@ public final class ServerAgentRuntime implements Closeable {
     agent.stopForRestart();
   }
 
-  /// Audits a move afterwards, because the old disk may reject writes.
-  void recordMove(AuditResult result, String description) throws IOException {
-    agent
-        .state()
-        .recorder()
-        .recordEvent(
-            new AuditIntent(AccountService.OWNER, "local", "pool.move", "", List.of("pools/pool")),
-            result,
-            description);
+  /// Audits an event afterwards, because a disk that rejects writes must not prevent it.
+  void recordEvent(AuditIntent intent, AuditResult result, String description) throws IOException {
+    agent.state().recorder().recordEvent(intent, result, description);
   }
 
   /// Flushes the last minute of samples. A full disk does not fail the shutdown.

@@ -153,6 +153,7 @@ final class LumeoProcess implements AutoCloseable {
             // Otherwise the JVM prints a warning when another JVM has locked its file in /tmp.
             "-XX:-UsePerfData",
             "--enable-native-access=ALL-UNNAMED",
+            "--add-exports=java.base/sun.nio.ch=ALL-UNNAMED",
             "-ea",
             "-cp",
             System.getProperty("java.class.path"),

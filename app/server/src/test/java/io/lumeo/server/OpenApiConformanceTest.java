@@ -146,9 +146,11 @@ class OpenApiConformanceTest {
       var reply = ask(operation, valid, names);
       var isLacking =
           OF_HOSTS.contains(operation.toString()) || OF_CLUSTERS.matcher(operation.path()).find();
-      // A move would restart the server; ServedPoolMoveTest makes one.
+      // A move would restart the server; ServedPoolMoveTest makes one. RemoteAccessTest has
+      // holders.
       if (NEEDS_MOUNT.matcher(operation.path()).find()
               || operation.path().endsWith("/pools/{pool}/move")
+              || operation.path().matches(".*/(detach|unblock)")
           ? reply.status() / 100 != 4
           : reply.status() != (isLacking ? 422 : operation.status())) {
         wrong.add("%s answered %d: %s".formatted(operation, reply.status(), reply.body()));

@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
@@ -127,6 +128,26 @@ class RemoteAccessTest {
           .doesNotContain("PRIVATE KEY");
       server.create("POST", volume + "/revoke", request);
       assertThat(server.create("GET", volume + "/grants", "").body()).doesNotContain("web1");
+    }
+  }
+
+  @Test
+  void restDetachesAndUnblocksAGuest() throws Exception {
+    try (var server = new ServerFixture(directory);
+        var guest =
+            NbdClient.connect(
+                UnixDomainSocketAddress.of(directory.resolve("nbd.sock")), "reconnect/vol0")) {
+      var volume = "/api/v1/systems/local/volumes/vol0";
+      await().until(() -> server.create("GET", volume, "").field("attachedBy").contains("(guest)"));
+      server.create("POST", volume + "/detach?dryRun=true", "");
+      guest.write(0, DATA);
+
+      server.create("POST", volume + "/detach", "");
+
+      assertThatThrownBy(() -> guest.write(0, DATA)).isInstanceOf(IOException.class);
+      assertThat(server.create("GET", volume, "").field("blocked")).contains("local@");
+      server.create("POST", volume + "/unblock", "");
+      assertThat(server.create("GET", volume, "").field("blocked")).isEqualTo("[]");
     }
   }
 

@@ -88,10 +88,11 @@ class RollingUpgradeTest {
     upgrade.run(upgrade.plan(true));
 
     assertThat(restarted)
-        .startsWith("datanode-1", "datanode-2", "datanode-3", "gateway-1")
+        .startsWith("datanode-1", "datanode-2", "datanode-3")
+        .endsWith("gateway-1")
         .contains("master-1", "master-2", "master-3")
         .hasSize(7);
-    assertThat(leaders.subList(0, 6)).containsOnly(false);
+    assertThat(leaders.subList(0, 5)).containsOnly(false);
     assertThat(cluster.read("db", 0)).isEqualTo(7);
   }
 

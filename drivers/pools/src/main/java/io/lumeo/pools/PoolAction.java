@@ -1,5 +1,6 @@
 package io.lumeo.pools;
 
+import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.Change;
@@ -69,6 +70,10 @@ public sealed interface PoolAction {
   record Trim(String uuid, String name) implements PoolAction {}
 
   record ClearErrors() implements PoolAction {}
+
+  /// Replaces the holders of a volume, unless they have changed.
+  record SetHolders(String uuid, VolumeHolders expected, VolumeHolders next)
+      implements PoolAction {}
 
   record ResolveDamage(String uuid, List<VolumeRange> ranges, boolean includesUnreadable)
       implements PoolAction {}

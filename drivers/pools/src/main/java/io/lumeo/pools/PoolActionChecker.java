@@ -49,7 +49,12 @@ final class PoolActionChecker {
       case ExtendMetadata a -> now.pool().status().metadataTotalBytes() >= a.sizeBytes();
       case Configure a -> PoolOptionsUpdater.isInEffect(a.options(), now.pool());
       case AutoExtend a -> a.config().equals(now.pool().options().autoExtension());
-      case Trim _, Message _, PoolAction.ClearErrors _, PoolAction.ResolveDamage _ -> false;
+      case Trim _,
+          Message _,
+          PoolAction.ClearErrors _,
+          PoolAction.SetHolders _,
+          PoolAction.ResolveDamage _ ->
+          false;
     };
   }
 
@@ -84,6 +89,7 @@ final class PoolActionChecker {
           AutoExtend _,
           Message _,
           PoolAction.ClearErrors _,
+          PoolAction.SetHolders _,
           PoolAction.ResolveDamage _ ->
           throw new AssertionError(action + " cannot be part of a multi-step plan");
     };

@@ -17,6 +17,7 @@ import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolume;
 import io.lumeo.thin.volume.ThinVolumeManager;
+import io.lumeo.thin.volume.VolumeHolderTable;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -93,6 +94,7 @@ public class PoolHandle implements Closeable {
             new PoolHandle(volumes, NbdExportController.NONE).summary(),
             index,
             List.of(),
+            Map.of(),
             Instant.EPOCH)
         .exportNames();
   }
@@ -289,6 +291,7 @@ public class PoolHandle implements Closeable {
                   a.options(), volumes.storedOptions(), volumes.status().dataBlockBytes()));
       case PoolAction.AutoExtend a ->
           volumes.setOptions(volumes.storedOptions().withAutoExtension(a.config()));
+      case PoolAction.SetHolders a -> setHolders(state.get(a.uuid()), a);
       case PoolAction.ClearErrors _ -> volumes.damage().errors().clear();
       case PoolAction.ResolveDamage a -> {
         for (var range : a.ranges()) {
@@ -301,6 +304,14 @@ public class PoolHandle implements Closeable {
       case PoolAction.Message a -> volumes.message(a.text());
     }
     return 0;
+  }
+
+  private void setHolders(ThinVolume volume, PoolAction.SetHolders action) throws IOException {
+    if (!volumes.holders().replace(volume.id(), action.expected(), action.next(), true)) {
+      throw new StorageException.Busy(
+          "the holders of '%s' have just changed; check them and try again"
+              .formatted(volume.name()));
+    }
   }
 
   /// Resizes a volume.
@@ -319,11 +330,11 @@ public class PoolHandle implements Closeable {
   ///
   /// @throws StorageException.Busy if this moves a volume with clients to the trash
   public void relabel(ThinVolume volume, String name, Set<String> tags) throws IOException {
-    var updater = new PoolTagUpdater(volumes, volume.id());
+
     if (VolumeTags.isInTrash(tags) && !VolumeTags.isInTrash(volume.tags())) {
-      exportController.runExclusively(volume, () -> updater.relabel(volume.tags(), name, tags));
+      exportController.runExclusively(volume, () -> volumes.relabel(volume.id(), name, tags));
     } else {
-      updater.relabel(volume.tags(), name, tags);
+      volumes.relabel(volume.id(), name, tags);
       exportController.onTagsChanged();
     }
   }
@@ -342,7 +353,7 @@ public class PoolHandle implements Closeable {
     progress.update(1, 1);
   }
 
-  /// Advances the generation first, so that no crash lets a disconnected client see the new
+  /// Advances the generation first, so that no crash lets a disconnected mount of 0.2.0 see the new
   /// content.
   private void replaceContent(
       ThinVolume volume, NbdExportController.ExclusiveOperation<ThinVolume> change)
@@ -350,6 +361,7 @@ public class PoolHandle implements Closeable {
     exportController.runExclusively(
         volume,
         () -> {
+          VolumeHolderTable.living(volumes.holders().get(volume.id())).requireUnused(volume.name());
           var current = volumes.get(volume.id());
           volumes.relabel(
               volume.id(), current.name(), VolumeTags.withNextGeneration(current.tags()));

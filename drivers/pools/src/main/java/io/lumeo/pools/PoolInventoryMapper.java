@@ -219,6 +219,7 @@ final class PoolInventoryMapper {
   }
 
   private Volume volume(ThinVolume volume) {
+    var holders = state.livingHolders(volume);
     var origin = state.origin(volume);
     return new Volume(
         state.uuid(volume),
@@ -232,7 +233,7 @@ final class PoolInventoryMapper {
         VolumeTags.createdIn(volume.tags()).orElse(volume.createdAt()),
         volume.tags(),
         true,
-        !state.clients(volume).isEmpty(),
+        !state.clients(volume).isEmpty() || !holders.active().isEmpty(),
         volume.isSnapshot(),
         null,
         health(volume),
@@ -246,7 +247,8 @@ final class PoolInventoryMapper {
             null,
             state.sequence(volume),
             null,
-            damage.get(volume.id())));
+            damage.get(volume.id()),
+            holders.entries().isEmpty() ? null : holders.entries()));
   }
 
   private HealthStatus health(ThinVolume volume) {

@@ -1,5 +1,6 @@
 package io.lumeo.pools;
 
+import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.VolumeRef;
@@ -50,6 +51,11 @@ final class PoolPlanBuilder extends PlanBuilder<PoolPlanStep, PoolPlanBuilder> {
     if (!state.get(uuid).tags().contains(VolumeTags.VERIFY)) {
       PoolChangeValidator.requireNotInUse(state, state.get(uuid));
     }
+  }
+
+  @Override
+  protected VolumeHolders holders(String uuid) throws StorageSystemException {
+    return state.livingHolders(PoolChangeValidator.requireVolume(state, uuid));
   }
 
   @Override

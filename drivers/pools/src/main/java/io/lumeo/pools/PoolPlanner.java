@@ -1,5 +1,6 @@
 package io.lumeo.pools;
 
+import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageSystemException;
@@ -9,7 +10,6 @@ import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.content.CloneBasedInspector;
 import io.lumeo.storage.content.DamageMark;
-import io.lumeo.storage.naming.RemoteAttachmentTags;
 import io.lumeo.storage.naming.SnapshotAliasMapper;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.Activate;
@@ -61,6 +61,7 @@ final class PoolPlanner {
     // Setting options is how a pool stops being read-only, and activating changes nothing.
     if (!(change instanceof SetPoolOptions
         || change instanceof Change.ClearErrors
+        || change instanceof Change.UpdateHolders
         || change instanceof Activate)) {
       PoolChangeValidator.requireWritable(pool);
     }
@@ -94,6 +95,7 @@ final class PoolPlanner {
 
       case SetPoolOptions c -> setOptions(c);
       case Change.SendPoolMessage c -> sendMessage(c);
+      case Change.UpdateHolders c -> updateHolders(c);
       case Change.ClearErrors c -> clearErrors(c);
       case Change.ResolveDamage c ->
           builder.step(
@@ -134,16 +136,7 @@ final class PoolPlanner {
 
   /// Whether the plan of a change depends on the connected clients.
   static boolean dependsOnClients(Change change) {
-    return switch (change) {
-      case RollBack _,
-          Change.ShrinkVolume _,
-          Change.Trash _,
-          Change.Purge _,
-          Change.Delete _,
-          Change.SendPoolMessage _ ->
-          true;
-      default -> false;
-    };
+    return !change.disruptedVolumes().isEmpty() || change instanceof Change.SendPoolMessage;
   }
 
   /// Whether a change needs the pool's lock. These need none: each is one step that the engine
@@ -493,7 +486,9 @@ final class PoolPlanner {
     validate(wanted);
     if (Boolean.TRUE.equals(change.readOnly())) {
       for (var volume : state.volumes()) {
-        RemoteAttachmentTags.checkNone(volume.name(), volume.tags());
+        if (!state.livingHolders(volume).select(VolumeHolder::mayWrite).isEmpty()) {
+          builder.checkNotAttached(state.uuid(volume), true);
+        }
       }
     }
     if (change.readOnly() != null) {
@@ -506,6 +501,7 @@ final class PoolPlanner {
     PoolChangeValidator.requirePool(state, change.pool());
     for (var volume : state.volumes()) {
       if (change.deletes(volume.id().value())) {
+        builder.checkNotAttached(state.uuid(volume), false);
         builder.checkNotHeld(state.uuid(volume));
         PoolChangeValidator.requireNotInUse(state, volume);
         builder.requireVolume(volume);
@@ -528,6 +524,19 @@ final class PoolPlanner {
             .expect("the pool's error counts are zero")
             .note(
                 "this repairs nothing: a range that is still unreadable is reported again when it is read");
+  }
+
+  private PoolPlanBuilder updateHolders(Change.UpdateHolders change) throws StorageSystemException {
+    if (change.action() == Change.HolderAction.PUBLISH) {
+      throw new Unsupported("a Lumeo pool has no nodes; use a cluster");
+    }
+    var stored = state.storedHolders(PoolChangeValidator.requireVolume(state, change.volume()));
+    return builder
+        .updateHolders(change)
+        .map(update ->
+            builder.step(
+                update.title(), new PoolAction.SetHolders(change.volume(), stored, update.next())))
+        .orElse(builder);
   }
 
   private PoolPlanBuilder setErrorIfNoSpace(SetErrorIfNoSpace change)

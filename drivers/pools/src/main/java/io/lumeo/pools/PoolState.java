@@ -1,13 +1,14 @@
 package io.lumeo.pools;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.storage.naming.NbdExportNameResolver;
-import io.lumeo.storage.naming.RemoteAttachmentTags;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.thin.ThinDeviceDetails;
 import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.volume.ThinVolume;
+import io.lumeo.thin.volume.VolumeHolderTable;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -30,6 +31,7 @@ record PoolState(
     VolumeIndex index,
     List<NbdExportView> exports,
     Map<String, List<String>> clients,
+    Map<ThinDeviceId, VolumeHolders> holders,
     Instant takenAt) {
   /// How often a concurrently changing pool is read again.
   private static final int MAX_READ_ATTEMPTS = 5;
@@ -59,8 +61,13 @@ record PoolState(
     }
   }
 
-  PoolState(PoolSummary pool, VolumeIndex index, List<NbdExportView> exports, Instant takenAt) {
-    this(pool, index, exports, new HashMap<>(), takenAt);
+  PoolState(
+      PoolSummary pool,
+      VolumeIndex index,
+      List<NbdExportView> exports,
+      Map<ThinDeviceId, VolumeHolders> holders,
+      Instant takenAt) {
+    this(pool, index, exports, new HashMap<>(), holders, takenAt);
     for (var export : exports) {
       var all = clients.computeIfAbsent(export.name(), _ -> new ArrayList<>());
       all.addAll(export.clients());
@@ -81,7 +88,8 @@ record PoolState(
       var after = open.summary();
       boolean isConsistent = after.sequence() == pool.sequence();
       if (isConsistent || attempt == MAX_READ_ATTEMPTS) {
-        return new PoolState(isConsistent ? after : pool, index, exports, now);
+        return new PoolState(
+            isConsistent ? after : pool, index, exports, open.volumes().holders().all(), now);
       }
       pool = after;
     }
@@ -111,7 +119,11 @@ record PoolState(
       }
     }
     return new PoolState(
-        pool, new VolumeIndex(volumes, open.volumes()::uuid, Map.of()), List.of(), now);
+        pool,
+        new VolumeIndex(volumes, open.volumes()::uuid, Map.of()),
+        List.of(),
+        open.volumes().holders().all(),
+        now);
   }
 
   /// Refreshes this state for planning. Volumes are listed again only if the sequence has changed,
@@ -123,7 +135,12 @@ record PoolState(
     if (current.sequence() != pool.sequence() || !current.uuid().equals(pool.uuid())) {
       return read(open, now);
     }
-    return new PoolState(current, index, withClients ? open.exports() : List.of(), now);
+    return new PoolState(
+        current,
+        index,
+        withClients ? open.exports() : List.of(),
+        open.volumes().holders().all(),
+        now);
   }
 
   List<ThinVolume> volumes() {
@@ -185,9 +202,19 @@ record PoolState(
     return details == null || !volume.isSnapshot() ? null : Long.valueOf(details.creationTime());
   }
 
+  /// The addresses of the connected clients.
   List<String> clients(ThinVolume volume) {
-    var connected = clients.getOrDefault(volume.name(), List.of());
-    return connected.isEmpty() ? RemoteAttachmentTags.ownersIn(volume.tags()) : connected;
+    return clients.getOrDefault(volume.name(), List.of());
+  }
+
+  VolumeHolders storedHolders(ThinVolume volume) {
+    return holders.getOrDefault(volume.id(), VolumeHolders.NONE);
+  }
+
+  VolumeHolders livingHolders(ThinVolume volume) {
+    return holders.containsKey(volume.id())
+        ? VolumeHolderTable.living(storedHolders(volume))
+        : VolumeHolders.NONE;
   }
 
   /// Returns the UUID of a volume's origin, or null if there is none or it is unknown. The origin

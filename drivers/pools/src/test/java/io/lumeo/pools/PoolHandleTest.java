@@ -48,18 +48,6 @@ class PoolHandleTest {
     pool.close();
   }
 
-  @Test
-  void planKeepsTheAttachmentsThatChangedMeanwhile() throws IOException {
-    var updater = new PoolTagUpdater(volumes, volumes.get("v").id());
-    updater.updateAttachments(List.of("old"), List.of());
-    var seen = volumes.get("v");
-    updater.updateAttachments(List.of("new"), List.of("old"));
-
-    pool.relabel(seen, "v", Set.of("web", "lumeo.attached-by=old"));
-
-    assertThat(volumes.get("v").tags()).containsExactly("lumeo.attached-by=new", "web");
-  }
-
   private ThinPoolView extension(@Nullable Long step, @Nullable Long maximum) throws IOException {
     return set(new SetPoolOptions("", null, null, null, null, null, null, step, maximum, null));
   }

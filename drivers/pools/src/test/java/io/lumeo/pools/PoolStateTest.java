@@ -51,6 +51,7 @@ class PoolStateTest {
               example.connect().summary(),
               new PoolState.VolumeIndex(volumes, one -> "uuid" + one.id().value(), Map.of()),
               exports,
+              Map.of(),
               FaultInjectingPool.NOW);
 
       var last = PoolInventoryMapper.of("s", state, _ -> List.of()).volumes().getLast();

@@ -1083,7 +1083,8 @@ class PoolStorageSystemTest {
             now.name(), now.uuid(), 0, status, now.options(), null, null, now.ioErrors());
     var none = new PoolState.VolumeIndex(List.of(), _ -> "", Map.of());
     var inventory =
-        PoolInventoryMapper.of("s", new PoolState(pool, none, List.of(), NOW), _ -> List.of());
+        PoolInventoryMapper.of(
+            "s", new PoolState(pool, none, List.of(), Map.of(), NOW), _ -> List.of());
     var health = inventory.pools().getFirst().health();
     assertThat(health.isOk() || !health.message().isEmpty()).isTrue();
     return health.state();

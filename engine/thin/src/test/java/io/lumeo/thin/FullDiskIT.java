@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.holder.VolumeHolder;
+import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.rig.TestMountCleaner;
 import io.lumeo.thin.volume.PoolFiles;
@@ -80,6 +82,31 @@ class FullDiskIT {
       for (var volume : volumes.list()) {
         volumes.delete(volume.name(), PoolProgressMonitor.NONE);
       }
+    }
+  }
+
+  @Test
+  void aHolderIsEnforcedOnAFullDiskAndStoredWithTheNextChange() throws IOException {
+    var ballast = directory.resolve("ballast");
+    var holders = VolumeHolders.NONE.attach("v", VolumeHolder.node("1".repeat(5000), "one"));
+    try (var volumes = ThinVolumeManager.create(files, format(64 * 4096))) {
+      var id = volumes.createVolume("v", 32 * MIB, Set.of(), null, null).id();
+      Files.write(ballast, new byte[(int) Files.getFileStore(directory).getUsableSpace()]);
+
+      assertThatThrownBy(() -> volumes.holders().replace(id, VolumeHolders.NONE, holders, true))
+          .isInstanceOf(StorageException.OutOfSpace.class);
+      assertThat(volumes.holders().replace(id, VolumeHolders.NONE, holders, false)).isTrue();
+      assertThatThrownBy(() -> volumes.delete("v", PoolProgressMonitor.NONE))
+          .hasMessageContaining("node@one");
+
+      Files.delete(ballast);
+      volumes.createSnapshot("s", "v", Set.of());
+    }
+    try (var volumes = ThinVolumeManager.open(files, null)) {
+      assertThatThrownBy(() -> volumes.rollback("v", "s")).hasMessageContaining("node@one");
+      assertThatThrownBy(() -> volumes.resize("v", MIB)).hasMessageContaining("node@one");
+      assertThatThrownBy(() -> volumes.rename("v", "w")).hasMessageContaining("node@one");
+      assertThatThrownBy(() -> volumes.message("delete 0")).hasMessageContaining("node@one");
     }
   }
 

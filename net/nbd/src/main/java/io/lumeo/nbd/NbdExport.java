@@ -2,6 +2,7 @@ package io.lumeo.nbd;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.IoLimits;
+import io.lumeo.block.holder.VolumeHolders;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
@@ -56,13 +57,33 @@ public interface NbdExport extends Closeable {
     return this;
   }
 
-  /// Notes that the client reconnects without [NbdExportPrefix#GENERATION], so that the content
-  /// must not be replaced while it is disconnected.
-  default void expectUncheckedReconnection() {}
+  /// The volume's holders as this server last saw them. They are current at the server with the
+  /// lease once a forced detach has returned. It is called for every request, and must not block.
+  default VolumeHolders holders() {
+    return VolumeHolders.NONE;
+  }
 
-  /// Null if the server need not restrict the export to one writer.
-  default @Nullable NbdAttachmentStore attachmentStore() {
-    return null;
+  /// Makes this the only server that can write the volume, until another asks.
+  ///
+  /// @throws IOException if another server keeps the lease
+  default void acquireLease() throws IOException {}
+
+  /// Acquires the lease, and does not hand it over until the result is run. If it is lost, no
+  /// further change succeeds.
+  ///
+  /// @throws IOException if another server keeps it
+  default Runnable keepLease() throws IOException {
+    return () -> {};
+  }
+
+  /// Whether this server lacks the lease, even if a client wanted to keep it. Does not block.
+  default boolean hasLostLease() {
+    return false;
+  }
+
+  /// Whether completed writes survive a power failure of this server without a flush.
+  default boolean isReplicated() {
+    return false;
   }
 
   /// Releases this connection's hold. The device is closed only if nothing else needs it.

@@ -3,6 +3,7 @@ package io.lumeo.nbd;
 import io.lumeo.block.StorageException;
 import java.io.IOException;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// Lists and opens the exports of an NBD server. Implementations must be thread-safe.
 public interface NbdExportProvider {
@@ -17,11 +18,16 @@ public interface NbdExportProvider {
   /// @throws StorageException.NotFound if the export does not exist
   NbdExport open(String name) throws IOException;
 
-  /// Opens an export under the name [NbdExportPrefix#RECONNECT], as virtual machines do.
+  /// Opens an export under the name [NbdExportName#RECONNECT], as virtual machines do.
   ///
   /// @throws StorageException.NotFound if the export does not exist
   default NbdExport openReconnecting(String name) throws IOException {
     return open(name).forReconnectingClient();
+  }
+
+  /// Null if the server need not restrict its exports to one writer.
+  default @Nullable NbdHolderStore holderStore() {
+    return null;
   }
 
   /// Lists the current grants of all exports.

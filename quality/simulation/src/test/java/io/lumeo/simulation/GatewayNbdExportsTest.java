@@ -77,10 +77,10 @@ class GatewayNbdExportsTest {
   @Test
   void idleMountIsNotTakenForTheSourceOfAMigration() throws Exception {
     beside(() -> {
-      try (var mount = NbdClient.connect(addresses.getFirst(), "exclusive/1/data");
+      NbdClient.connect(addresses.getFirst(), "attach/1:m:rw:one/data").close();
+      try (var mount = NbdClient.connect(addresses.getFirst(), "attached/1:m:rw:one/data");
           var guest = NbdClient.connect(addresses.getLast(), "reconnect/data")) {
-        assertThatThrownBy(() -> write(guest, 0, BLOCK, 2))
-            .hasMessageContaining("attached on another host");
+        assertThatThrownBy(() -> write(guest, 0, BLOCK, 2)).hasMessageContaining("is attached by");
         write(mount, 0, BLOCK, 1);
       }
     });
@@ -98,6 +98,7 @@ class GatewayNbdExportsTest {
         assertThatThrownBy(() -> write(second, 0, BLOCK, 2))
             .hasMessageContaining("being written through another gateway");
         write(first, 0, BLOCK, 3);
+        assertThat(read(second, 0, BLOCK)).isEqualTo(filled(BLOCK, 3));
       }
     });
   }
@@ -137,7 +138,7 @@ class GatewayNbdExportsTest {
 
         var clone = "attach/3:m:rw:one/reconnect/data";
         assertThatThrownBy(() -> NbdClient.connect(addresses.getLast(), clone))
-            .hasMessageContaining("attached by local@one");
+            .hasMessageContaining("being written through another gateway");
         write(first, 0, BLOCK, 1);
 
         // The server's threads need real time, in which a simulated deadline may pass.
@@ -168,7 +169,7 @@ class GatewayNbdExportsTest {
           write(guest, 0, BLOCK, 1);
           guest.flush();
           assertThatThrownBy(() -> NbdClient.connect(addresses.getLast(), attach))
-              .hasMessageContaining("in use");
+              .hasMessageContaining("(guest)");
         }
         try (var mount =
             patiently.until(
@@ -255,19 +256,22 @@ class GatewayNbdExportsTest {
   }
 
   @Test
-  void theConnectionsOfAStandbyReadThroughTheHolderAndTakeOverTogether() throws Exception {
+  void aStandbyReadsThroughTheHolderAndWritesOnceItHasLeft() throws Exception {
     beside(() -> {
-      try (var source = NbdClient.connect(addresses.getFirst(), "data");
-          var one = NbdClient.connect(addresses.getLast(), "reconnect/data");
-          var other = NbdClient.connect(addresses.getLast(), "reconnect/data")) {
-        var _ = write(source, 0, 3 * EXTENT, 1);
-        source.flush();
-        assertThat(read(one, BLOCK + 1, 2 * EXTENT)).isEqualTo(filled(2 * EXTENT, 1));
+      var source = NbdClient.connect(addresses.getFirst(), "reconnect/data");
+      try (var destination = NbdClient.connect(addresses.getLast(), "reconnect/data")) {
+        try (source) {
+          var _ = write(source, 0, 3 * EXTENT, 1);
+          assertThat(read(destination, BLOCK + 1, 2 * EXTENT)).isEqualTo(filled(2 * EXTENT, 1));
+        }
+        // Simulated deadlines may pass while the server's threads are not scheduled.
+        Awaitility.await()
+            .atMost(TestTimeouts.HANG)
+            .until(() -> servers.getFirst().statistics().connections() == 0);
 
-        var _ = write(one, 0, BLOCK, 2);
+        var _ = write(destination, 0, BLOCK, 2);
 
-        assertThat(read(other, 0, BLOCK)).isEqualTo(filled(BLOCK, 2));
-        assertThatThrownBy(() -> write(source, 0, BLOCK, 3)).isInstanceOf(IOException.class);
+        assertThat(read(destination, 0, BLOCK)).isEqualTo(filled(BLOCK, 2));
       }
     });
   }

@@ -86,6 +86,7 @@ final class InMemoryPlanner {
       case Change.SetVolumeOptions _ -> throw VolumeOption.notChangeable();
       case Change.SetQuota c -> throw unsupported(c);
       case Change.SetPoolOptions c -> throw unsupported(c);
+      case Change.UpdateHolders c -> throw unsupported(c);
       case Change.ClearErrors c -> throw unsupported(c);
       case Change.ResolveDamage c -> throw unsupported(c);
       case Change.SendPoolMessage c -> throw unsupported(c);

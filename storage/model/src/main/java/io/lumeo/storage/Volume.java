@@ -1,5 +1,6 @@
 package io.lumeo.storage;
 
+import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.storage.content.VolumeDamage;
@@ -61,6 +62,7 @@ public record Volume(
   ///   clock; meaningless for copies
   /// @param alias the name that it is stored under, if that differs; see [SnapshotAliasMapper]
   /// @param damage what its pool has recorded; null if nothing
+  /// @param holders null if it has none, or its system does not record them
   public record Attributes(
       @Nullable String address,
       @Nullable Long quotaBytes,
@@ -69,7 +71,8 @@ public record Volume(
       @Nullable String dataPool,
       @Nullable Long sequence,
       @Nullable String alias,
-      @OmitIfNull @Nullable List<VolumeDamage> damage) {
+      @OmitIfNull @Nullable List<VolumeDamage> damage,
+      @OmitIfNull @Nullable List<VolumeHolder> holders) {
 
     /// Attributes without an alias.
     public Attributes(
@@ -79,7 +82,16 @@ public record Volume(
         @Nullable Long exclusiveBytes,
         @Nullable String dataPool,
         @Nullable Long sequence) {
-      this(address, quotaBytes, externalOrigin, exclusiveBytes, dataPool, sequence, null, null);
+      this(
+          address,
+          quotaBytes,
+          externalOrigin,
+          exclusiveBytes,
+          dataPool,
+          sequence,
+          null,
+          null,
+          null);
     }
 
     /// Attributes without a separate data pool.
@@ -189,6 +201,11 @@ public record Volume(
 
   public boolean isSnapshot() {
     return kind == Kind.CLASSIC_SNAPSHOT || kind == Kind.THIN_SNAPSHOT;
+  }
+
+  /// Its mounts, guests and Kubernetes nodes on all hosts, including blocked guests.
+  public List<VolumeHolder> holders() {
+    return Objects.requireNonNullElse(attributes.holders(), List.of());
   }
 
   /// The name that the system's own tools show.

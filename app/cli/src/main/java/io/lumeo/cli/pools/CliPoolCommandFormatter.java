@@ -83,7 +83,7 @@ public final class CliPoolCommandFormatter implements PoolCommandFormatter {
         yield arguments;
       }
       case PoolAction.ClearErrors _ -> List.of("pool", "clear-errors");
-      case PoolAction.ResolveDamage _ -> List.of();
+      case PoolAction.ResolveDamage _, PoolAction.SetHolders _ -> List.of();
       case Message a -> List.of("pool", "message", a.text());
     };
   }

@@ -3,8 +3,12 @@ package io.lumeo.cli.pools;
 import io.lumeo.cli.CliConfigurationOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
+import io.lumeo.service.ServiceContext;
 import io.lumeo.service.mount.MountService;
+import io.lumeo.service.volume.HolderService;
+import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -37,14 +41,20 @@ final class VolumeUmountCommand implements Callable<Integer> {
   @Option(
       names = "--force",
       description =
-          "Discard unwritten data if the server is down, or release the volume from another machine.")
+          "Discard unwritten data if the server is down, or take the volume from a guest or another machine.")
   private boolean force;
 
   @Option(
       names = "--client",
       paramLabel = "NAME",
-      description = "The machine that --force releases it from: CLIENT or CLIENT@HOST.")
+      description = "The holder for --force or --unblock: CLIENT, or its name in 'volume show'.")
   private @Nullable String client;
+
+  @Option(
+      names = "--unblock",
+      description =
+          "Let the machine of a guest that was detached by force use the volume again. Stop that guest first.")
+  private boolean unblock;
 
   VolumeUmountCommand(CliSession session) {
     this.session = session;
@@ -58,6 +68,9 @@ final class VolumeUmountCommand implements Callable<Integer> {
     if (client != null && persistent) {
       throw new StorageSystemException.InvalidArgument(
           "--persistent cannot change the fstab of another machine; omit it or --client");
+    }
+    if (unblock) {
+      return unblock(context);
     }
     var service = new MountService(context);
     var mount =
@@ -82,6 +95,21 @@ final class VolumeUmountCommand implements Callable<Integer> {
             ? done + "; it is mounted again at boot, unless you repeat this with --persistent"
             : done + (persistent ? ", and is not mounted at boot" : ""),
         mount);
+    return ExitCode.OK.code();
+  }
+
+  private int unblock(ServiceContext context) throws StorageSystemException, IOException {
+    if (force || persistent) {
+      throw new StorageSystemException.InvalidArgument(
+          "--unblock detaches nothing; omit --force and --persistent");
+    }
+    var result =
+        new HolderService(context).unblock(VolumeLookup.any(StorageAddress.parse(target)), client);
+    var printer = change.output.to(session.console());
+    if (change.dryRun) {
+      return printer.dryRun("unblock a guest of '%s'".formatted(target));
+    }
+    printer.done(String.valueOf(result.summary()), result.results().getFirst());
     return ExitCode.OK.code();
   }
 }

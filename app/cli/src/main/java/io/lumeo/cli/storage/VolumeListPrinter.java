@@ -65,7 +65,7 @@ final class VolumeListPrinter {
           new ArrayList<>(
               columns(
                   Column.text("CREATED", row -> seconds(row.createdAt())),
-                  Column.text("TAGS", row -> String.join(",", shown(row.tags())))));
+                  Column.text("TAGS", row -> String.join(",", tagsAndHolders(row)))));
       if (rows.stream().anyMatch(row -> !row.mountPoints().isEmpty())) {
         columns.add(Column.number("FS USE", VolumeListPrinter::fileSystemUse));
         columns.add(Column.text("MOUNTED ON", VolumeListPrinter::mount));
@@ -150,6 +150,18 @@ final class VolumeListPrinter {
 
   private List<String> shown(List<String> tags) {
     return options.output().isHumanReadable() ? VolumeTags.forDisplay(tags) : tags;
+  }
+
+  /// A mount on this host has its own column.
+  private List<String> tagsAndHolders(VolumeListRow row) {
+    var all = new ArrayList<>(shown(row.tags()));
+    var holders = row.holders();
+    if (holders != null
+        && options.output().isHumanReadable()
+        && (row.mountPoints().isEmpty() || holders.size() > 1)) {
+      holders.forEach(holder -> all.add("attached by " + holder));
+    }
+    return all;
   }
 
   private @Nullable String size(@Nullable Long bytes) {

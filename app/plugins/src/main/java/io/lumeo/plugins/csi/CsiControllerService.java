@@ -6,24 +6,26 @@ import static io.lumeo.service.volume.ProvisioningService.usableBytes;
 
 import com.google.protobuf.Empty;
 import io.grpc.Status.Code;
+import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.filesystem.FileSystemType;
 import io.lumeo.grpc.GrpcService;
 import io.lumeo.grpc.generated.Csi;
 import io.lumeo.service.cluster.ClusterService;
+import io.lumeo.service.volume.HolderService;
 import io.lumeo.service.volume.ProvisioningService.ProvisioningSpec;
+import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The volume methods of CSI's Controller service. A volume's ID is its UUID.
@@ -44,9 +46,6 @@ record CsiControllerService(CsiDriver driver) {
 
   private static final long DEFAULT_BYTES = 1L << 30;
   private static final long ALIGNMENT_BYTES = 4096;
-
-  /// The node of an unpublished volume. No gateway has this name, so none may write.
-  private static final String NO_NODE = "none";
 
   void addTo(GrpcService service) {
     service
@@ -179,6 +178,7 @@ record CsiControllerService(CsiDriver driver) {
         List.of(
             "csi", CsiTag.SIZE.with(sizeBytes), CsiTag.OVERCOMMIT.with(parameters.overcommit())));
     tags.addAll(parameters.tags());
+    claimTag(request.getParametersMap()).ifPresent(tags::add);
     Volume volume;
     synchronized (driver) { // concurrent calls must not count the same capacity
       var pool = pool(source == null ? parameters.pool() : source.pool());
@@ -206,6 +206,18 @@ record CsiControllerService(CsiDriver driver) {
               .formatted(usableBytes(volume)));
     }
     return volume;
+  }
+
+  /// The provisioner passes the claim with `--extra-create-metadata`. The tag is only for people,
+  /// so a long name is cut.
+  private static Optional<String> claimTag(Map<String, String> parameters) {
+    return Optional.ofNullable(parameters.get("csi.storage.k8s.io/pvc/name"))
+        .map(name ->
+            "pvc=%s/%s"
+                .formatted(
+                    VolumeHolder.sanitize(
+                        parameters.getOrDefault("csi.storage.k8s.io/pvc/namespace", "")),
+                    VolumeHolder.sanitize(name)));
   }
 
   /// The smallest volume on which the requested file systems can be created.
@@ -358,7 +370,7 @@ record CsiControllerService(CsiDriver driver) {
                 .formatted(volume.name(), other.get()));
       }
       if (publishedNode(volume).isEmpty()) {
-        restrictTo(volume, node);
+        holders().publish(lookup(volume), node);
       }
     }
   }
@@ -368,26 +380,31 @@ record CsiControllerService(CsiDriver driver) {
       throws StorageSystemException, IOException {
     try (var _ = driver.lock("volume_id", request.getVolumeId())) {
       var volume = driver.findVolume(request.getVolumeId());
-      var node = volume.flatMap(CsiControllerService::publishedNode);
-      if (node.filter(it -> request.getNodeId().isEmpty() || it.equals(request.getNodeId()))
-          .isPresent()) {
-        restrictTo(volume.orElseThrow(), NO_NODE);
+      var node =
+          volume
+              .flatMap(CsiControllerService::publication)
+              .filter(
+                  it -> request.getNodeId().isEmpty() || it.gateway().equals(request.getNodeId()));
+      if (node.isPresent()) {
+        holders().detach(lookup(volume.orElseThrow()), node.get().name());
       }
     }
   }
 
-  private void restrictTo(Volume volume, String node) throws StorageSystemException, IOException {
-    var current =
-        Stream.concat(
-            VolumeTags.attachedToIn(volume.tags()).map(VolumeTags::attachedTo).stream(),
-            VolumeTags.attachmentIn(volume.tags()).map(VolumeTags::attachment).stream());
-    var next =
-        List.of(VolumeTags.attachedTo(node), VolumeTags.attachment(UUID.randomUUID().toString()));
-    driver.storage.retag(volume, next, current.toList());
+  private HolderService holders() {
+    return new HolderService(driver.attachments.context());
   }
 
-  private static Optional<String> publishedNode(Volume volume) {
-    return VolumeTags.attachedToIn(volume.tags()).filter(node -> !node.equals(NO_NODE));
+  private static VolumeLookup lookup(Volume volume) {
+    return VolumeLookup.any(new StorageAddress("", volume.uuid()));
+  }
+
+  private static Optional<VolumeHolder> publication(Volume volume) {
+    return volume.holders().stream().filter(it -> it.kind() == VolumeHolder.Kind.NODE).findFirst();
+  }
+
+  static Optional<String> publishedNode(Volume volume) {
+    return publication(volume).map(VolumeHolder::gateway);
   }
 
   private Csi.ValidateCapabilitiesResponse validate(Csi.ValidateCapabilitiesRequest request)

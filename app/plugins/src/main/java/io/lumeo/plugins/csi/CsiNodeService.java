@@ -6,17 +6,20 @@ import static io.lumeo.service.volume.ProvisioningService.usableBytes;
 
 import com.google.protobuf.Empty;
 import io.grpc.Status.Code;
+import io.grpc.StatusRuntimeException;
 import io.lumeo.filesystem.FileSystemType;
 import io.lumeo.filesystem.LuksHeaderEditor;
 import io.lumeo.grpc.GrpcService;
 import io.lumeo.grpc.generated.Csi;
 import io.lumeo.service.mount.AttachmentService;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /// CSI's Node service. Unpublishing, unstaging and statistics do not contact the storage system.
 record CsiNodeService(CsiDriver driver) {
@@ -87,6 +90,13 @@ record CsiNodeService(CsiDriver driver) {
       AttachmentService attachments, String id, Path staging, Csi.VolumeCapability capability)
       throws StorageSystemException, IOException {
     var volume = driver.volume(id);
+    if (driver.shared
+        && !CsiControllerService.publishedNode(volume).equals(Optional.of(driver.node))) {
+      throw error(
+          Code.FAILED_PRECONDITION,
+          "volume '%s' is not published to node %s; publish it first"
+              .formatted(volume.name(), driver.node));
+    }
     if (capability.hasBlock()) {
       return attachments.attachDevice(volume);
     }
@@ -113,10 +123,7 @@ record CsiNodeService(CsiDriver driver) {
     CsiDriver.requireSupported(capability);
     var mode = capability.getAccessMode().getMode();
     boolean readOnly = request.getReadonly() || mode == Csi.AccessMode.SINGLE_NODE_READER_ONLY;
-    if (readOnly && capability.hasBlock()) {
-      throw error(
-          Code.INVALID_ARGUMENT, "a raw block volume cannot be published read-only; use a clone");
-    }
+
     try (var _ = driver.lock("volume_id", id)) {
       if (request.getStagingTargetPath().isEmpty()) {
         throw error(
@@ -183,9 +190,24 @@ record CsiNodeService(CsiDriver driver) {
     try (var _ = driver.lock("volume_id", request.getVolumeId())) {
       status(request.getVolumeId(), request.getVolumePath());
       var volume = driver.volume(request.getVolumeId());
-      var grown = new CsiControllerService(driver).grow(volume, request.getCapacityRange());
+      var grown = growVolume(volume, request.getCapacityRange());
       driver.attachments.grow(grown);
       return Csi.ExpandResponse.newBuilder().setCapacityBytes(usableBytes(grown)).build();
+    }
+  }
+
+  /// After any other code than `FAILED_PRECONDITION`, the kubelet would not start the pod until the
+  /// volume has grown.
+  private Volume growVolume(Volume volume, Csi.CapacityRange range)
+      throws StorageSystemException, IOException {
+    try {
+      return new CsiControllerService(driver).grow(volume, range);
+    } catch (StatusRuntimeException e) {
+      throw e.getStatus().getCode() == Code.RESOURCE_EXHAUSTED
+          ? error(Code.FAILED_PRECONDITION, String.valueOf(e.getStatus().getDescription()))
+          : e;
+    } catch (StorageSystemException.Refused | StorageSystemException.OutOfSpace e) {
+      throw error(Code.FAILED_PRECONDITION, String.valueOf(e.getMessage()));
     }
   }
 

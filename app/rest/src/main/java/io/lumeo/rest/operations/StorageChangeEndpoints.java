@@ -25,6 +25,7 @@ import io.lumeo.service.snapshot.RollbackSpec;
 import io.lumeo.service.snapshot.SnapshotService;
 import io.lumeo.service.snapshot.SnapshotSpec;
 import io.lumeo.service.volume.CloneSpec;
+import io.lumeo.service.volume.HolderService;
 import io.lumeo.service.volume.IoLimitEdit;
 import io.lumeo.service.volume.ResizeSpec;
 import io.lumeo.service.volume.TagEdit;
@@ -103,10 +104,17 @@ record StorageChangeEndpoints(StorageSystemRegistry systems) implements Endpoint
         change(
                 "POST",
                 VOLUME + "/detach",
-                "takes a volume from another machine that has attached it",
+                "takes a volume from one of its holders by force",
                 (context, call) ->
-                    new VolumeService(context)
-                        .detachRemote(ref(call), call.query("client").orElse(null)))
+                    new HolderService(context).detach(ref(call), call.query("client").orElse(null)))
+            .queryParam("client", "string"),
+        change(
+                "POST",
+                VOLUME + "/unblock",
+                "lets the machine of a detached guest use a volume again",
+                (context, call) ->
+                    new HolderService(context)
+                        .unblock(ref(call), call.query("client").orElse(null)))
             .queryParam("client", "string"),
         change(
             "POST",

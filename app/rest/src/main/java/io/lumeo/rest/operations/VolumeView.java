@@ -6,6 +6,7 @@ import io.lumeo.alerts.DisplayedHealthStatus;
 import io.lumeo.alerts.HealthOverview;
 import io.lumeo.alerts.UsageThresholds;
 import io.lumeo.block.IoLimits;
+import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.policies.RetentionCandidate;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
@@ -15,7 +16,6 @@ import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.RemedyCommandTarget;
 import io.lumeo.storage.naming.IoLimitTags;
-import io.lumeo.storage.naming.RemoteAttachmentTags;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
@@ -47,7 +47,8 @@ import org.jspecify.annotations.Nullable;
 /// @param isCreatedByPolicy whether a policy created it
 /// @param policy that policy's ID, or null
 /// @param holders the names of its holds
-/// @param attachedBy the other machines that have attached it, as `CLIENT@HOST`
+/// @param attachedBy its holders, as `CLIENT@HOST` with remarks
+/// @param blocked the guests that were detached by force, and may not use it
 /// @param isIncompleteCopy whether it is a copy that can only be resumed or deleted
 /// @param isDivergedCopy whether it is a copy that differs from its source
 /// @param backedUpAt the time of the snapshot in its last good backup; null if it has none
@@ -88,6 +89,7 @@ public record VolumeView(
     @Nullable String policy,
     List<String> holders,
     List<String> attachedBy,
+    List<String> blocked,
     boolean isOpen,
     boolean isReadOnly,
     boolean isIncompleteCopy,
@@ -175,7 +177,14 @@ public record VolumeView(
         policy != null,
         policy,
         facts == null ? List.of() : List.copyOf(facts.holds()),
-        RemoteAttachmentTags.ownersIn(volume.tags()),
+        volume.holders().stream()
+            .filter(it -> it.access() != VolumeHolder.Access.BLOCKED)
+            .map(VolumeHolder::describe)
+            .toList(),
+        volume.holders().stream()
+            .filter(it -> it.access() == VolumeHolder.Access.BLOCKED)
+            .map(VolumeHolder::name)
+            .toList(),
         volume.open(),
         volume.readOnly(),
         volume.isIncompleteCopy(),

@@ -13,12 +13,10 @@ import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.Queue;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.function.BooleanSupplier;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
@@ -40,7 +38,7 @@ public final class AttachedVolume {
   private final GatewayContext context;
 
   /// One message for each client that is mounted, and thus no source of a migration.
-  private final Queue<String> leaseKeepers = new ConcurrentLinkedQueue<>();
+  private final AtomicInteger leaseKeepers = new AtomicInteger();
 
   private final GatewayLease lease;
   private final VolumeExtentMapCache table;
@@ -272,11 +270,9 @@ public final class AttachedVolume {
                 : runInRange(0, 0, this::flushAll).thenApply(_ -> bytes));
   }
 
-  /// Releases the lease if the clients behave like the source of a live migration after the
-  /// switchover: they have flushed, and write no more.
-  ///
-  /// @param isKept whether even idle clients keep it
-  CompletableFuture<Ack> handOver(BooleanSupplier isKept) {
+  /// Releases the lease if no client [keeps][#keepLease] it, and all changes are flushed. Fails
+  /// with `REFUSED` if a client writes during the next heartbeat.
+  CompletableFuture<Ack> handOver() {
     if (isDetaching()) {
       return lease.released();
     }
@@ -285,20 +281,16 @@ public final class AttachedVolume {
     context
         .loop()
         .schedule(
-            context.timings().heartbeat(),
-            () -> context.forward(handOverIfIdle(before, isKept.getAsBoolean()), result));
+            context.timings().heartbeat(), () -> context.forward(handOverIfIdle(before), result));
     return result;
   }
 
-  private CompletableFuture<Ack> handOverIfIdle(long changesBefore, boolean isKept) {
+  private CompletableFuture<Ack> handOverIfIdle(long changesBefore) {
     if (isDetaching()) {
       return lease.released();
     }
-    var reason = leaseKeepers.peek();
-    if (reason != null) {
-      return ClusterException.failure(Code.BUSY, reason);
-    }
-    if (changes != changesBefore || unflushed || isKept) {
+
+    if (changes != changesBefore || unflushed || leaseKeepers.get() > 0) {
       return ClusterException.failure(
           changes != changesBefore ? Code.REFUSED : Code.BUSY,
           "volume %s is being written through another gateway; stop that client first"
@@ -309,7 +301,7 @@ public final class AttachedVolume {
 
   /// Whether it has one attachment, which does not [keep the lease][#keepLease].
   boolean canYield() {
-    return users == 1 && leaseKeepers.isEmpty() && !isDetaching();
+    return users == 1 && leaseKeepers.get() == 0 && !isDetaching();
   }
 
   /// Hands the lease over at once. The clients that have made changes must be gone.
@@ -327,10 +319,17 @@ public final class AttachedVolume {
     return drainAndRelease();
   }
 
-  /// Refuses every handover until the result is run. Thread-safe.
-  Runnable keepLease(String reason) {
-    leaseKeepers.add(reason);
-    return () -> leaseKeepers.remove(reason);
+  /// Refuses every handover until the result is run. It counts as a change, so its client never
+  /// stands by again.
+  CompletableFuture<Runnable> keepLease() {
+    return runInRange(
+        0,
+        0,
+        () -> {
+          changes++;
+          leaseKeepers.incrementAndGet();
+          return CompletableFuture.completedFuture(leaseKeepers::decrementAndGet);
+        });
   }
 
   private CompletableFuture<Ack> releaseLease() {

@@ -1,12 +1,14 @@
 package io.lumeo.cluster.gateway;
 
 import io.lumeo.block.IoLimits;
+import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
@@ -32,6 +34,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -170,6 +173,27 @@ public final class Gateway implements RpcHandler {
     return context.onLoop(() -> context.callMaster(new ClusterAdminRequest.GetVolumes(uuids)));
   }
 
+  CompletableFuture<Ack> submit(ClusterVolumeChange.SetHolders change) {
+    return context.onLoop(() -> {
+      var random = context.loop().random();
+      var request =
+          new ClusterAdminRequest.Submit(
+              new UUID(random.nextLong(), random.nextLong()).toString(), change);
+      var timeout =
+          settings
+              .timings()
+              .lease()
+              .multipliedBy(4); // a forced change may wait for a lease to expire
+      return change.forced()
+          ? context.masters().call(request, timeout, timeout)
+          : context.callMaster(request);
+    });
+  }
+
+  String node() {
+    return settings.node();
+  }
+
   /// Flushes all volumes, releases their leases and stops the heartbeats. Does not complete while a
   /// flush waits for unavailable datanodes or masters.
   public CompletableFuture<Ack> stop() {
@@ -194,8 +218,7 @@ public final class Gateway implements RpcHandler {
       case GatewayRequest.ReadVolume(var lease, long offset, int lengthBytes) ->
           withLease(lease, volume -> volume.readDurably(offset, lengthBytes))
               .thenApply(DatanodeRequest.DataReply::new);
-      case GatewayRequest.HandOverLease(var lease, boolean displaceWriters) ->
-          withLease(lease, volume -> volume.handOver(() -> !displaceWriters && hasWriters(lease)));
+      case GatewayRequest.HandOverLease(var lease, _) -> withLease(lease, AttachedVolume::handOver);
       case GatewayRequest.YieldLease(var lease) -> withLease(lease, this::yieldLease);
       case GatewayRequest.Echo(var payload) ->
           CompletableFuture.completedFuture(new DatanodeRequest.DataReply(payload));
@@ -232,17 +255,16 @@ public final class Gateway implements RpcHandler {
             found instanceof LeaseLocation.Local
                 ? CompletableFuture.completedFuture(found)
                 : context.then(
-                    MigratableVolume.requestYield(context, found), _ -> locate(volume, false)));
-  }
-
-  private boolean hasWriters(VolumeLease lease) {
-    var shared = opened.get(lease.volume());
-    return shared != null && shared.hasWriters();
+                    !found.holders().active().isEmpty()
+                            && found.holders().select(VolumeHolder::mayWrite).isEmpty()
+                        ? MigratableVolume.requestYield(context, found)
+                        : GatewayContext.done(),
+                    _ -> locate(volume, false)));
   }
 
   private CompletableFuture<Ack> yieldLease(AttachedVolume volume) {
     var shared = opened.get(volume.lease().volume());
-    return shared != null && shared.isOnlyReading(volume) && volume.canYield()
+    return shared != null && shared.canStandBy(volume) && volume.canYield()
         ? volume.yieldLease()
         : recall(volume);
   }
@@ -369,8 +391,7 @@ public final class Gateway implements RpcHandler {
                             Objects.requireNonNullElse(reply.ioLimits(), IoLimits.NONE),
                             reply.branch(),
                             address,
-                            new RemoteAttachmentCache(
-                                reply.remoteAttachments(), context.loop().nanos())));
+                            GatewayLease.holdersOf(reply)));
               });
         });
   }

@@ -1,5 +1,7 @@
 package io.lumeo.cluster.gateway;
 
+import io.lumeo.block.holder.LegacyHolderTags;
+import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -10,6 +12,7 @@ import java.lang.System.Logger.Level;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -29,7 +32,7 @@ final class GatewayLease {
 
   private final GatewayContext context;
   private final VolumeLease first;
-  private final RemoteAttachmentCache attachments;
+  private volatile VolumeHolders holders;
   private final Function<VolumeLease, MasterRequest.AcquireLease> resumption;
   private final CompletableFuture<ClusterException> ended = new CompletableFuture<>();
   private final CompletableFuture<Ack> released = new CompletableFuture<>();
@@ -51,8 +54,7 @@ final class GatewayLease {
     this.first = granted.lease();
     this.id = granted.lease();
     this.name = granted.name();
-    this.attachments =
-        new RemoteAttachmentCache(granted.remoteAttachments(), context.loop().nanos());
+    this.holders = holdersOf(granted);
     this.validUntil = context.loop().nanos();
   }
 
@@ -60,8 +62,20 @@ final class GatewayLease {
     return first;
   }
 
-  RemoteAttachmentCache attachments() {
-    return attachments;
+  /// Thread-safe.
+  VolumeHolders holders() {
+    return holders;
+  }
+
+  static VolumeHolders holdersOf(MasterRequest.VolumeAttachment attachment) {
+    return Objects.requireNonNullElseGet(
+        attachment.holders(),
+        () ->
+            new VolumeHolders(
+                0,
+                attachment.remoteAttachments().stream()
+                    .flatMap(value -> LegacyHolderTags.parse(value).stream())
+                    .toList()));
   }
 
   VolumeLease id() {
@@ -111,7 +125,7 @@ final class GatewayLease {
       return;
     }
     name = attachment.name();
-    attachments.onRenewed(attachment.remoteAttachments(), sentNanos, context.loop().nanos());
+    holders = holders.orNewer(holdersOf(attachment));
     long until = sentNanos + context.timings().lease().toNanos();
     validUntil = until - validUntil > 0 ? until : validUntil;
     if (isValid()) {
@@ -243,6 +257,7 @@ final class GatewayLease {
             context.callMaster(request),
             granted -> {
               LOG.log(Level.WARNING, "resumed the expired lease of volume {0}", name);
+              holders = holdersOf(granted);
               id = granted.lease();
               resuming = false;
             },

@@ -2,18 +2,18 @@ package io.lumeo.cluster.gateway;
 
 import io.lumeo.block.IoLimits;
 import io.lumeo.block.StorageException;
+import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
-import io.lumeo.nbd.NbdAttachmentStore;
 import io.lumeo.nbd.NbdContentId;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.NbdExportProvider;
 import io.lumeo.nbd.NbdGrant;
+import io.lumeo.nbd.NbdHolderStore;
 import io.lumeo.storage.naming.NbdExportNameResolver;
 import io.lumeo.storage.naming.VolumeGrant;
 import io.lumeo.storage.naming.VolumeRef;
-import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
@@ -26,8 +26,7 @@ import java.util.Optional;
 /// name if there is none. Only a reconnecting client may be the destination of a live migration;
 /// see [MigratableVolume].
 ///
-/// The name `UUID#ID` opens a volume only while it has the tag [VolumeTags#attachment] with that
-/// ID. Thread-safe.
+/// Thread-safe.
 public final class GatewayNbdExports implements NbdExportProvider {
   private final Gateway gateway;
 
@@ -46,10 +45,7 @@ public final class GatewayNbdExports implements NbdExportProvider {
 
   @Override
   public NbdExport open(String name) throws IOException {
-    int separator = name.indexOf(VolumeTags.ATTACHMENT_SEPARATOR);
-    return separator < 0
-        ? open(name, false)
-        : openAttachment(name.substring(0, separator), name.substring(separator + 1));
+    return open(name, false);
   }
 
   @Override
@@ -57,22 +53,9 @@ public final class GatewayNbdExports implements NbdExportProvider {
     return open(name, true);
   }
 
-  /// Checks the tag after taking the lease. A later change of the attachment ends that lease.
-  private NbdExport openAttachment(String uuid, String id) throws IOException {
-    var export = open(uuid, false);
-    try {
-      if (GatewayFutures.await(gateway.listCurrent()).stream()
-          .noneMatch(
-              it -> it.uuid().equals(uuid) && it.tags().contains(VolumeTags.attachment(id)))) {
-        throw new StorageException.Denied(
-            "volume %s has been attached elsewhere since; unmount it on this node"
-                .formatted(export.name()));
-      }
-      return export;
-    } catch (IOException e) {
-      export.close();
-      throw e;
-    }
+  @Override
+  public NbdHolderStore holderStore() {
+    return new GatewayHolderStore(gateway);
   }
 
   private NbdExport open(String name, boolean mayStandBy) throws IOException {
@@ -175,8 +158,28 @@ public final class GatewayNbdExports implements NbdExportProvider {
     }
 
     @Override
-    public NbdAttachmentStore attachmentStore() {
-      return device.attachmentStore();
+    public VolumeHolders holders() {
+      return device.shared().holders();
+    }
+
+    @Override
+    public void acquireLease() throws IOException {
+      GatewayFutures.await(device.shared().acquireLease());
+    }
+
+    @Override
+    public Runnable keepLease() throws IOException {
+      return GatewayFutures.await(device.shared().withLease(AttachedVolume::keepLease));
+    }
+
+    @Override
+    public boolean hasLostLease() {
+      return device.shared().hasLostLease();
+    }
+
+    @Override
+    public boolean isReplicated() {
+      return true;
     }
 
     @Override

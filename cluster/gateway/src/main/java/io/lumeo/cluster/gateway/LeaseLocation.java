@@ -1,6 +1,7 @@
 package io.lumeo.cluster.gateway;
 
 import io.lumeo.block.IoLimits;
+import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.cluster.protocol.VolumeLease;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +19,7 @@ sealed interface LeaseLocation {
   @Nullable Long branch();
 
   /// The remote attachments, as last seen.
-  RemoteAttachmentCache attachments();
+  VolumeHolders holders();
 
   /// This gateway. The receiver must detach the volume once.
   record Local(AttachedVolume volume) implements LeaseLocation {
@@ -48,8 +49,8 @@ sealed interface LeaseLocation {
     }
 
     @Override
-    public RemoteAttachmentCache attachments() {
-      return volume.heldLease().attachments();
+    public VolumeHolders holders() {
+      return volume.heldLease().holders();
     }
   }
 
@@ -61,6 +62,6 @@ sealed interface LeaseLocation {
       IoLimits ioLimits,
       @Nullable Long branch,
       String address,
-      RemoteAttachmentCache attachments)
+      VolumeHolders holders)
       implements LeaseLocation {}
 }

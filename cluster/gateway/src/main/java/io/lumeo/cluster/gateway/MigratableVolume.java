@@ -4,26 +4,20 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.lumeo.block.IoLimits;
+import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.cluster.gateway.LeaseLocation.Local;
 import io.lumeo.cluster.gateway.LeaseLocation.Remote;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.GatewayRequest;
-import io.lumeo.cluster.protocol.MasterRequest;
-import io.lumeo.nbd.NbdAttachmentStore.Takeover;
 import io.lumeo.nbd.NbdContentId;
-import io.lumeo.storage.naming.RemoteAttachmentTags;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.BitSet;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -42,9 +36,16 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 public final class MigratableVolume {
+  private enum RequestKind {
+    READ,
+    CHANGE,
+    /// Its refusal does not affect the other clients.
+    LEASE
+  }
+
   /// The two ways to serve a request.
   private record Request<T>(
-      boolean isChange,
+      RequestKind kind,
       Function<AttachedVolume, CompletableFuture<T>> local,
       Function<Remote, CompletableFuture<T>> remote) {}
 
@@ -55,9 +56,6 @@ public final class MigratableVolume {
   private final @Nullable Long branch;
 
   private final CompletableFuture<Ack> closed = new CompletableFuture<>();
-
-  /// The open devices that have made a change.
-  private final Set<ReplicatedVolume> writers = ConcurrentHashMap.newKeySet();
 
   /// Where the lease was last seen.
   private volatile LeaseLocation location;
@@ -107,14 +105,14 @@ public final class MigratableVolume {
   public CompletableFuture<MemorySegment> read(long offset, int lengthBytes) {
     return run(
         new Request<>(
-            false,
+            RequestKind.READ,
             volume -> volume.read(offset, lengthBytes),
             holder -> readFrom(holder, offset, lengthBytes)));
   }
 
   /// Applies a change once this gateway holds the lease.
   public CompletableFuture<Ack> change(Function<AttachedVolume, CompletableFuture<Ack>> change) {
-    return run(new Request<>(true, change, holder -> requestHandover(holder, true)));
+    return run(new Request<>(RequestKind.CHANGE, change, this::requestHandover));
   }
 
   /// Applies a flush. A standby needs none: it has written nothing and read only durable data.
@@ -156,79 +154,41 @@ public final class MigratableVolume {
                 .formatted(name(), base.name()));
   }
 
-  /// The values of the volume's remote attachments, as last seen.
-  List<String> remoteAttachments() {
-    return location.attachments().values();
+  /// The holders, as last seen.
+  VolumeHolders holders() {
+    return location.holders();
   }
 
-  CompletableFuture<Ack> updateRemoteAttachments(List<String> added, List<String> removed) {
-    return context.onLoop(() -> {
-      var random = context.loop().random();
-      var id = new UUID(random.nextLong(), random.nextLong()).toString();
-      var lease =
-          location instanceof Local(var volume) ? volume.heldLease().id() : location.lease();
-      return context.then(
-          context.callMaster(new MasterRequest.UpdateRemoteAttachments(id, lease, added, removed)),
-          _ -> {
-            location.attachments().onUpdated(added, removed, context.loop().nanos());
-            return GatewayContext.done();
-          });
-    });
+  /// Runs `action` once this gateway holds the lease. A gateway whose clients only read gives it up
+  /// at once.
+  <T> CompletableFuture<T> withLease(Function<AttachedVolume, CompletableFuture<T>> action) {
+    return run(
+        new Request<>(
+            RequestKind.LEASE,
+            action,
+            holder -> context.then(requestYield(context, holder), _ -> requestHandover(holder))));
   }
 
-  /// Makes a standby acquire the lease, as its first change would. With `FROM_READ_ONLY`, it fails
-  /// at once with `BUSY` if the holder has other clients.
-  CompletableFuture<Ack> acquireLease(Takeover takeover) {
-    return context.onLoop(() -> {
-      if (!isStandby()) {
-        return GatewayContext.done();
-      }
-      if (takeover != Takeover.FROM_READ_ONLY) {
-        var result = new CompletableFuture<Ack>();
-        var request =
-            new Request<>(
-                true,
-                _ -> GatewayContext.done(),
-                holder -> requestHandover(holder, takeover == Takeover.FROM_IDLE_WRITERS));
-        attempt(request, 0, context.attachDeadline(), result);
-        return result;
-      }
-      return context.then(
-          context.then(requestYield(context, location), _ -> locator.get()).thenApply(this::moveTo),
-          _ ->
-              location instanceof Remote holder
-                  ? ClusterException.failure(
-                      Code.BUSY,
-                      "volume %s is in use at the gateway on %s"
-                          .formatted(name(), holder.address()))
-                  : GatewayContext.done());
-    });
-  }
-
-  void addWriter(ReplicatedVolume device) {
-    if (!writers.contains(device)) { // takes no lock
-      writers.add(device);
-    }
-  }
-
-  void removeWriter(ReplicatedVolume device) {
-    writers.remove(device);
-  }
-
-  boolean hasWriters() {
-    return !writers.isEmpty();
+  /// Makes a standby acquire the lease.
+  CompletableFuture<Ack> acquireLease() {
+    return withLease(volume ->
+        context.onLoop(() ->
+            volume.isDetaching()
+                ? ClusterException.failure(
+                    Code.LEASE_LOST,
+                    "the lease of volume %s has ended; reconnect".formatted(name()))
+                : GatewayContext.done()));
   }
 
   /// Whether its clients use `held`, and could continue without the lease.
-  boolean isOnlyReading(AttachedVolume held) {
-    return branch != null && writers.isEmpty() && location.equals(new Local(held));
+  boolean canStandBy(AttachedVolume held) {
+    return branch != null && location.equals(new Local(held));
   }
 
-  /// Asks the holder for a lease that it may have only because of read-only attachments. Completes
-  /// normally even if it refuses, because the caller's next attempt reports that.
+  /// Asks the holder for a lease that it may have only because of readers. Completes normally even
+  /// if it refuses, because the caller's next attempt reports that.
   static CompletableFuture<Ack> requestYield(GatewayContext context, LeaseLocation found) {
     return found instanceof Remote holder
-            && RemoteAttachmentTags.areOnlyReaders(holder.attachments().values())
         ? context
             .network()
             .call(
@@ -239,14 +199,8 @@ public final class MigratableVolume {
         : GatewayContext.done();
   }
 
-  CompletableFuture<Boolean> hasLostLease() {
-    return context.onLoop(
-        () -> completedFuture(!(location instanceof Local(var volume)) || volume.isDetaching()));
-  }
-
-  /// As [AttachedVolume#keepLease].
-  Runnable keepLease(String reason) {
-    return location instanceof Local(var volume) ? volume.keepLease(reason) : () -> {};
+  boolean hasLostLease() {
+    return !(location instanceof Local(var volume)) || volume.hasEnded();
   }
 
   CompletableFuture<Ack> closed() {
@@ -340,7 +294,7 @@ public final class MigratableVolume {
             request.remote().apply(holder),
             result::complete,
             cause -> {
-              boolean unflushed = request.isChange() && cause.code() == Code.BUSY;
+              boolean unflushed = request.kind() != RequestKind.READ && cause.code() == Code.BUSY;
               long next = unflushed ? deadline : context.attachDeadline();
               switch (cause.code()) {
                 case BUSY, UNREACHABLE, LEASE_LOST, REFUSED ->
@@ -365,17 +319,22 @@ public final class MigratableVolume {
       ClusterException cause,
       CompletableFuture<T> result) {
     if (failure == null && isStandby()) {
-      if (!GatewayContext.isTemporary(cause)) {
-        failure = cause;
-      } else if (context.loop().nanos() - deadline > 0) {
-        failure =
-            new ClusterException(
-                Code.BUSY, "cannot take over volume %s: %s".formatted(name(), cause.getMessage()));
-      } else {
+      boolean isTemporary = GatewayContext.isTemporary(cause);
+      if (isTemporary && context.loop().nanos() - deadline <= 0) {
         context.retryLater(
             Math.min(attempts, 4), () -> attempt(request, attempts + 1, deadline, result));
         return;
       }
+      var refusal =
+          isTemporary
+              ? new ClusterException(
+                  Code.BUSY, "cannot take over volume %s: %s".formatted(name(), cause.getMessage()))
+              : cause;
+      if (request.kind() == RequestKind.LEASE) {
+        result.completeExceptionally(refusal);
+        return;
+      }
+      failure = refusal;
     }
     context.forward(run(request), result);
   }
@@ -416,9 +375,9 @@ public final class MigratableVolume {
   }
 
   /// Fails even if the holder agrees, so that the next attempt acquires the lease.
-  private CompletableFuture<Ack> requestHandover(Remote holder, boolean displaceWriters) {
+  private <T> CompletableFuture<T> requestHandover(Remote holder) {
     if (handover.isDone()) {
-      var request = new GatewayRequest.HandOverLease(holder.lease(), displaceWriters);
+      var request = new GatewayRequest.HandOverLease(holder.lease(), false);
       handover = context.network().call(holder.address(), request, context.timings().replica());
     }
     return handover.thenCompose(

@@ -9,7 +9,6 @@ import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.nbd.NbdAttachmentStore;
 import io.lumeo.nbd.NbdContentId;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -17,10 +16,8 @@ import java.lang.foreign.ValueLayout;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Function;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -33,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe; must not be called on the gateway's loop.
 public final class ReplicatedVolume implements BlockDevice {
-  private final GatewayAttachmentStore attachmentStore;
+
   private final MigratableVolume volume;
   private final ExtentGeometry geometry;
   private final Duration closeTimeout;
@@ -42,7 +39,7 @@ public final class ReplicatedVolume implements BlockDevice {
 
   ReplicatedVolume(MigratableVolume volume, ExtentGeometry geometry, ClusterTimeouts timings) {
     this.volume = volume;
-    this.attachmentStore = new GatewayAttachmentStore(volume);
+
     this.geometry = geometry;
     this.closeTimeout = timings.down();
   }
@@ -54,8 +51,8 @@ public final class ReplicatedVolume implements BlockDevice {
     return this;
   }
 
-  NbdAttachmentStore attachmentStore() {
-    return attachmentStore;
+  MigratableVolume shared() {
+    return volume;
   }
 
   Optional<NbdContentId> contentId() {
@@ -95,7 +92,7 @@ public final class ReplicatedVolume implements BlockDevice {
   public void write(long offset, MemorySegment source) throws IOException {
     checkChange(offset, source.byteSize());
     var data = copy(source);
-    GatewayFutures.await(change(attached -> attached.write(offset, data, false)));
+    GatewayFutures.await(volume.change(attached -> attached.write(offset, data, false)));
   }
 
   @Override
@@ -103,7 +100,7 @@ public final class ReplicatedVolume implements BlockDevice {
     checkChange(offset, source.byteSize());
     var data = copy(source);
     GatewayFutures.await(
-        change(attached ->
+        volume.change(attached ->
             honorsAsyncWal
                 ? attached.writeThroughUnlessAsync(offset, data)
                 : attached.write(offset, data, true)));
@@ -119,14 +116,15 @@ public final class ReplicatedVolume implements BlockDevice {
   @Override
   public void discard(long offset, long lengthBytes) throws IOException {
     checkChange(offset, lengthBytes);
-    GatewayFutures.await(change(attached -> attached.trim(offset, lengthBytes)));
+    GatewayFutures.await(volume.change(attached -> attached.trim(offset, lengthBytes)));
   }
 
   @Override
   public void writeZeroes(long offset, long lengthBytes, WriteZeroesMode mode) throws IOException {
     checkChange(offset, lengthBytes);
     GatewayFutures.await(
-        change(attached -> attached.zero(offset, lengthBytes, mode == WriteZeroesMode.MAY_PUNCH)));
+        volume.change(
+            attached -> attached.zero(offset, lengthBytes, mode == WriteZeroesMode.MAY_PUNCH)));
   }
 
   /// Reports data and holes. Sharing is unknown here, so all data is reported as `SHARED`, which
@@ -168,8 +166,7 @@ public final class ReplicatedVolume implements BlockDevice {
   @Override
   public void close() throws IOException {
     if (closed.compareAndSet(false, true)) {
-      attachmentStore.stopKeepingLease();
-      volume.removeWriter(this);
+
       GatewayFutures.await(
           volume
               .close()
@@ -222,10 +219,5 @@ public final class ReplicatedVolume implements BlockDevice {
       throw new StorageException.Failed("volume %s is closed; attach it again".formatted(name()));
     }
     checkRange(offset, lengthBytes);
-  }
-
-  private CompletableFuture<Ack> change(Function<AttachedVolume, CompletableFuture<Ack>> change) {
-    volume.addWriter(this);
-    return volume.change(change);
   }
 }

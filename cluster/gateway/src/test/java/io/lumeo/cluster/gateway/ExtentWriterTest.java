@@ -29,7 +29,7 @@ class ExtentWriterTest {
   void open() {
     var grant =
         new MasterRequest.VolumeAttachment(
-            new VolumeLease("v", 1), "v", 4096, false, false, 0L, null, null, List.of());
+            new VolumeLease("v", 1), "v", 4096, false, false, 0L, null, null, List.of(), null);
     var lease =
         new GatewayLease(
             gateway.context,

@@ -62,6 +62,6 @@ class GatewayLeaseTest {
 
   private static MasterRequest.VolumeAttachment grant(long epoch) {
     return new MasterRequest.VolumeAttachment(
-        new VolumeLease("v", epoch), "v", 4096, false, false, 0L, null, null, List.of());
+        new VolumeLease("v", epoch), "v", 4096, false, false, 0L, null, null, List.of(), null);
   }
 }

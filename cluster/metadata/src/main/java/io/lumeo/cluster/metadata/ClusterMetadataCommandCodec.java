@@ -44,7 +44,19 @@ public final class ClusterMetadataCommandCodec {
   /// The first version whose masters can read and enforce the command. `LogFormatTest` fails if a
   /// new command is not distinguished here.
   public static ProtocolVersion requiredVersion(ClusterMetadataCommand command) {
+    if (requiresThirdVersion(command)) {
+      return new ProtocolVersion(1, 3);
+    }
     return requiresSecondVersion(command) ? new ProtocolVersion(1, 2) : ProtocolVersion.FIRST;
+  }
+
+  private static boolean requiresThirdVersion(ClusterMetadataCommand command) {
+    return switch (command) {
+      case ClusterMetadataCommand.Batch c ->
+          c.commands().stream().anyMatch(ClusterMetadataCommandCodec::requiresThirdVersion);
+      case ClusterMetadataCommand.ChangeVolumes c -> c.change().setsHolders();
+      default -> false;
+    };
   }
 
   private static boolean requiresSecondVersion(ClusterMetadataCommand command) {

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.metadata;
 
+import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.cluster.metadata.codec.FileRowBatches;
 import io.lumeo.cluster.metadata.codec.MasterStateSnapshotCodec;
 import io.lumeo.cluster.metadata.codec.RaftSnapshotFrameCodec;
@@ -296,6 +297,12 @@ public final class ClusterState {
   public long branch(String uuid) {
     var row = tables.volumes.get(uuid);
     return row == null ? 0 : row.branch;
+  }
+
+  /// Returns the holders of a volume; none if it does not exist.
+  public VolumeHolders holders(String uuid) {
+    var row = tables.volumes.get(uuid);
+    return row == null ? VolumeHolders.NONE : row.holders();
   }
 
   public List<LeaseHolder> leases() {

@@ -100,6 +100,8 @@ public final class MasterRestoreReconciler {
     tables.backups.restoredAt = at;
     RollbackMarkerStore.reset(tables);
     endLeasesAndTokens();
+    // Others may have written since the backup.
+    tables.volumes.values().forEach(row -> row.storedHolders = row.storedHolders.detach(_ -> true));
     mergeRevocations();
     removeDiskCounters();
     tables.files.suspendKeys(); // keys may have been revoked since the backup

@@ -62,6 +62,7 @@ public final class MetadataMemoryEstimator {
           ClusterVolumeChange.Update _,
           ClusterVolumeChange.RequireTags _,
           ClusterVolumeChange.SetReplicas _,
+          ClusterVolumeChange.SetHolders _,
           ClusterVolumeChange.Delete _ ->
           0;
     };

@@ -48,4 +48,9 @@ public record VolumeMetadata(
     return new VolumeMetadata(
         uuid, name, snapshot, trashed, newSizeBytes, options, newOrigin, createdAt, tags);
   }
+
+  public VolumeMetadata withTags(SortedSet<String> newTags) {
+    return new VolumeMetadata(
+        uuid, name, snapshot, trashed, sizeBytes, options, origin, createdAt, newTags);
+  }
 }

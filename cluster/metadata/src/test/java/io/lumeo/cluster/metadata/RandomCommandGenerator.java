@@ -4,6 +4,8 @@ import static io.lumeo.cluster.metadata.ModelCluster.EXTENT;
 import static io.lumeo.cluster.metadata.ModelCluster.TINY;
 import static io.lumeo.cluster.metadata.ModelCluster.options;
 
+import io.lumeo.block.holder.VolumeHolder;
+import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.NodeMode;
@@ -41,7 +43,18 @@ final class RandomCommandGenerator {
     var uuid = "#" + ++counter;
     var tags = new TreeSet<>(List.of("t" + random.nextInt(2)));
     long sizeBytes = random.nextLong(4 * EXTENT);
-    return switch (random.nextInt(14)) {
+    return switch (random.nextInt(15)) {
+      case 14 -> {
+        var volume = volume();
+        var before = state.holders(volume);
+        yield new ClusterVolumeChange.SetHolders(
+            volume,
+            before,
+            new VolumeHolders(
+                before.version() + 1,
+                before.entries().isEmpty() ? List.of(VolumeHolder.node(uuid, name)) : List.of()),
+            false);
+      }
       case 12, 13 ->
           new ClusterVolumeChange.SetReplicas(
               volume(), new ReplicaCounts(random.nextInt(1, 4), random.nextInt(1, 3)));

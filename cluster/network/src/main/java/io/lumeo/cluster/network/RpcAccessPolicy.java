@@ -9,6 +9,7 @@ import static io.lumeo.cluster.protocol.PeerIdentity.Role.MASTER;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.DatanodePropertyKeys;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.GatewayRequest;
@@ -56,6 +57,8 @@ final class RpcAccessPolicy {
           ClusterAdminRequest.ListVolumes _,
           ClusterAdminRequest.GetVolumes _ ->
           gateway;
+      case ClusterAdminRequest.Submit(_, ClusterVolumeChange.SetHolders _) ->
+          gateway || role == MASTER;
       case ClusterAdminRequest<?> _ -> role == ADMIN || role == MASTER;
       case ClusterFileRequest<?> file ->
           role == ADMIN

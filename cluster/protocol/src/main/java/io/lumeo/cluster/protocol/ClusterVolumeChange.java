@@ -1,5 +1,6 @@
 package io.lumeo.cluster.protocol;
 
+import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.storage.naming.VolumeTags;
 import java.util.Collection;
 import java.util.List;
@@ -17,7 +18,8 @@ public sealed interface ClusterVolumeChange {
       case Clone c -> ifRestricted(c.uuid(), c.tags());
       case Update c -> ifRestricted(c.volume(), c.addTags());
       case Batch c -> c.changes().stream().flatMap(ClusterVolumeChange::restrictedVolumes);
-      case Grow _, Snapshot _, Rollback _, Delete _, RequireTags _, SetReplicas _ -> Stream.of();
+      case Grow _, Snapshot _, Rollback _, Delete _, RequireTags _, SetReplicas _, SetHolders _ ->
+          Stream.of();
     };
   }
 
@@ -26,6 +28,13 @@ public sealed interface ClusterVolumeChange {
     return this instanceof SetReplicas
         || (this instanceof Batch c
             && c.changes().stream().anyMatch(ClusterVolumeChange::setsReplicas));
+  }
+
+  /// Whether this change is or contains a [SetHolders].
+  default boolean setsHolders() {
+    return this instanceof SetHolders
+        || (this instanceof Batch c
+            && c.changes().stream().anyMatch(ClusterVolumeChange::setsHolders));
   }
 
   private static Stream<String> ifRestricted(String volume, Collection<String> tags) {
@@ -101,4 +110,12 @@ public sealed interface ClusterVolumeChange {
   /// Changes the replica counts of a volume and its snapshots, even while it is attached. A shared
   /// extent keeps the highest count among the volumes that reference it. Requires protocol 1.2.
   record SetReplicas(String volume, ReplicaCounts counts) implements ClusterVolumeChange {}
+
+  /// Replaces the holders of a volume, or fails with `STALE` if they are no longer `expected`.
+  /// Requires protocol 1.3.
+  ///
+  /// @param forced whether the leader also ends the volume's lease, so that no gateway acts on the
+  ///   old record afterwards; not in a [Batch]
+  record SetHolders(String volume, VolumeHolders expected, VolumeHolders next, boolean forced)
+      implements ClusterVolumeChange {}
 }

@@ -21,10 +21,9 @@ public sealed interface GatewayRequest<R extends Record> extends ClusterRequest<
 
   /// Releases a lease for a standby gateway, although clients are connected. The holder first
   /// watches them for one heartbeat. Fails with `REFUSED` if they write in that time, and with
-  /// `BUSY` if they have not flushed their last write.
+  /// `BUSY` if they have not flushed their last write, or one of them is an NBD writer.
   ///
-  /// @param displaceWriters if false, it also fails with `BUSY` while a client that has written is
-  ///   connected
+  /// @param displaceWriters false since protocol 1.3, which ignores it
   record HandOverLease(VolumeLease lease, boolean displaceWriters) implements GatewayRequest<Ack> {}
 
   /// Releases a lease if no connected client has written, and all can continue on a standby.

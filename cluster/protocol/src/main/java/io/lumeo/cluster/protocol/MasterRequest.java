@@ -1,6 +1,7 @@
 package io.lumeo.cluster.protocol;
 
 import io.lumeo.block.IoLimits;
+import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.cluster.protocol.status.DatanodeStats;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.cluster.protocol.status.NbdTlsListener;
@@ -102,7 +103,8 @@ public sealed interface MasterRequest<R extends Record> extends ClusterRequest<R
   /// @param branch changes with every rollback; null from a master of protocol 1.1
   /// @param holderAddress null if the lease is the receiver's, otherwise the address of its gateway
   /// @param ioLimits null if there are none
-  /// @param remoteAttachments the values of its [io.lumeo.storage.naming.RemoteAttachmentTags]
+  /// @param remoteAttachments the holders in its tags, for a gateway of protocol 1.2
+  /// @param holders null from a master before protocol 1.3
   record VolumeAttachment(
       VolumeLease lease,
       String name,
@@ -112,10 +114,11 @@ public sealed interface MasterRequest<R extends Record> extends ClusterRequest<R
       @Nullable Long branch,
       @Nullable String holderAddress,
       @Nullable IoLimits ioLimits,
-      List<String> remoteAttachments) {}
+      List<String> remoteAttachments,
+      @Nullable VolumeHolders holders) {}
 
   /// Changes [VolumeAttachment#remoteAttachments]. Additions need the current lease; a standby
-  /// passes that of the holder. Requires protocol 1.2.
+  /// passes that of the holder. Only gateways of protocol 1.2 send it.
   ///
   /// @param id a unique idempotency key
   record UpdateRemoteAttachments(

@@ -18,7 +18,6 @@ import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.PoolRemedies;
 import io.lumeo.storage.naming.NbdExportNameResolver;
-import io.lumeo.storage.naming.RemoteAttachmentTags;
 import io.lumeo.storage.naming.SnapshotNamingRules;
 import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
@@ -115,6 +114,7 @@ record ClusterInventoryMapper(ClusterStatus status, @Nullable FailoverSocketLink
   }
 
   private Volume volume(VolumeInfo volume, NbdExportNameResolver exports) {
+    var holders = volume.holdersOrNone();
     return new Volume(
         volume.uuid(),
         volume.name(),
@@ -127,7 +127,7 @@ record ClusterInventoryMapper(ClusterStatus status, @Nullable FailoverSocketLink
         VolumeTags.createdIn(volume.tags()).orElse(volume.createdAt()),
         volume.tags(),
         true,
-        volume.gateway() != null || !RemoteAttachmentTags.valuesIn(volume.tags()).isEmpty(),
+        volume.gateway() != null || !holders.active().isEmpty(),
         volume.snapshot(),
         null,
         health(volume),
@@ -139,7 +139,10 @@ record ClusterInventoryMapper(ClusterStatus status, @Nullable FailoverSocketLink
             null,
             volume.uniqueBytes() < 0 ? null : volume.uniqueBytes(),
             null,
-            VolumeTags.sequenceIn(volume.tags()).orElse(null)));
+            VolumeTags.sequenceIn(volume.tags()).orElse(null),
+            null,
+            null,
+            holders.entries().isEmpty() ? null : holders.entries()));
   }
 
   private static Volume.Kind kind(VolumeInfo volume) {

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.driver;
 
+import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.storage.StorageSystemException;
@@ -52,6 +53,11 @@ final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
   @Override
   protected VolumeRef volume(String uuid) throws StorageSystemException {
     return catalog().get(uuid).ref();
+  }
+
+  @Override
+  protected VolumeHolders holders(String uuid) throws StorageSystemException {
+    return catalog().get(uuid).holdersOrNone();
   }
 
   /// Ignores what this plan created: the masters recognize a plan that is submitted again.

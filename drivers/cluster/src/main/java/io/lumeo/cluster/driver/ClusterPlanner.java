@@ -36,6 +36,7 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
       case Change.ExtendVolume c -> extend(c);
       case Change.RollBack c -> rollBack(c, creation);
       case Change.SetVolumeOptions c -> setOptions(c);
+      case Change.UpdateHolders c -> updateHolders(c);
       case Change.Trim c -> trim(c);
       case Change.Rename c -> builder.rename(c);
       case Change.SetTags c -> builder.setTags(c);
@@ -175,6 +176,24 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
         .note("the volume is unavailable to clients during the trim")
         .note(
             "to reclaim the space of deleted files, trim the volume on the host where it is mounted");
+  }
+
+  private ClusterPlanBuilder updateHolders(Change.UpdateHolders change)
+      throws StorageSystemException {
+    var volume = volumes.get(change.volume());
+    return builder
+        .updateHolders(change)
+        .map(update ->
+            builder
+                .requireVolume(volume)
+                .step(
+                    update.title(),
+                    new ClusterVolumeChange.SetHolders(
+                        volume.uuid(),
+                        volume.holdersOrNone(),
+                        update.next(),
+                        change.action() == Change.HolderAction.DETACH)))
+        .orElse(builder);
   }
 
   private VolumeInfo writable(String uuid) throws StorageSystemException {

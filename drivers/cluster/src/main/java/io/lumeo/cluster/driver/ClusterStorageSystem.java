@@ -7,6 +7,7 @@ import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.NbdTlsListener;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.RetryWindow;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Inventory;
@@ -35,6 +36,7 @@ import io.lumeo.storage.plan.PoolLockManager;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Collection;
@@ -283,9 +285,19 @@ final class ClusterStorageSystem implements StorageSystem {
     return PlanId.generate(clock.instant(), new SecureRandom());
   }
 
+  /// Retries briefly, because the release of a holder that has just exited takes a moment.
   @Override
   public Plan plan(Change change) throws StorageSystemException {
-    return changes.plan(change, newPlanId());
+    var retries = new RetryWindow(Duration.ofSeconds(2), Duration.ofMillis(100));
+    while (true) {
+      try {
+        return changes.plan(change, newPlanId());
+      } catch (StorageSystemException.Busy inUse) {
+        if (change.disruptedVolumes().isEmpty() || !retries.awaitNextAttempt()) {
+          throw inUse;
+        }
+      }
+    }
   }
 
   @Override

@@ -80,9 +80,22 @@ record ClusterVolumeCreationPlanner(String pool, VolumeLookup volumes, ClusterPl
 
     var source = volumes.get(change.source());
     var tags = builder.newClone(change).tags();
-    var thick = isTemporary ? Boolean.FALSE : ClusterVolumeOptions.isCloneThick(change.options());
-    return addCloneStep(source, change.name(), thick, tags)
-        .expect("a writable clone '%s' of '%s'", change.name(), source.name());
+    var options = ClusterVolumeOptions.parseClone(source.options(), change.options());
+    boolean inherits =
+        options.thick() == source.options().thick()
+            && options.pinned() == source.options().pinned();
+    addCloneStep(
+        source,
+        change.name(),
+        isTemporary ? Boolean.FALSE : inherits ? null : Boolean.valueOf(options.thick()),
+        tags);
+    if (!options.counts().equals(source.options().counts())) {
+      builder.step(
+          "set %s for '%s'".formatted(ClusterVolumeOptions.format(options.counts()), change.name()),
+          new ClusterVolumeChange.SetReplicas(
+              builder.newVolumeUuid(change.name()), options.counts()));
+    }
+    return builder.expect("a writable clone '%s' of '%s'", change.name(), source.name());
   }
 
   private ClusterPlanBuilder addCloneStep(

@@ -7,6 +7,7 @@ import io.lumeo.storage.VolumeOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// Declares and parses the options of cluster volumes.
@@ -73,10 +74,24 @@ final class ClusterVolumeOptions {
     return given.containsKey(option.name()) ? Integer.valueOf(option.valueIn(given)) : null;
   }
 
-  /// Whether a clone is thick; null to inherit from its source. All other options are inherited.
-  static @Nullable Boolean isCloneThick(Map<String, String> given) throws StorageSystemException {
-    VolumeOption.check(List.of(THICK), given);
-    return given.isEmpty() ? null : Boolean.valueOf(THICK.valueIn(given));
+  /// Applies a clone's options to those of its source.
+  ///
+  /// @throws StorageSystemException if one is invalid, or differs although it is inherited
+  static ClusterVolumeChange.Options parseClone(
+      ClusterVolumeChange.Options source, Map<String, String> given) throws StorageSystemException {
+    var wanted = parse(given);
+    boolean thick = given.containsKey(THICK.name()) ? wanted.thick() : source.thick();
+    boolean pinned = source.pinned() && (thick || !given.containsKey(THICK.name()));
+    if ((given.containsKey(PINNED.name()) && wanted.pinned() != pinned)
+        || (given.containsKey(PREFER_LOCAL.name())
+            && !Objects.equals(wanted.preferLocal(), source.preferLocal()))) {
+      throw new StorageSystemException.InvalidArgument(
+          "a clone inherits pinned and prefer-local, and its source has %s; omit them, or copy the volume"
+              .formatted(format(source)));
+    }
+    var counts = counts(source.counts(), given);
+    return new ClusterVolumeChange.Options(
+        counts.replicas(), counts.minReplicas(), thick, source.preferLocal(), pinned);
   }
 
   /// Formats options in command-line syntax: `replicas=2,thick`.

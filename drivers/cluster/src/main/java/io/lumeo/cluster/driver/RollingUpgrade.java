@@ -20,12 +20,13 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /// Upgrades a running cluster to this program's version by restarting one node at a time:
-/// datanodes, gateways, followers, and finally the leader, which transfers leadership as it stops.
+/// datanodes, followers, the leader, which transfers leadership as it stops, and finally the
+/// gateways, which need current masters to record holders.
 ///
 /// A node is restarted only while the whole cluster is healthy. The upgrade is stateless: a rerun
 /// continues with the nodes that still run another version. Not thread-safe.
 public final class RollingUpgrade {
-  private static final List<Role> ORDER = List.of(Role.DATANODE, Role.GATEWAY, Role.MASTER);
+  private static final List<Role> ORDER = List.of(Role.DATANODE, Role.MASTER, Role.GATEWAY);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(15);
 

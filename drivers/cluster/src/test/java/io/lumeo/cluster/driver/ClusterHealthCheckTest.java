@@ -252,7 +252,8 @@ class ClusterHealthCheckTest {
         0,
         0,
         null,
-        1);
+        1,
+        null);
   }
 
   private List<String> found(Problem... reported) {

@@ -90,6 +90,8 @@ public record LvmPlanner(String system, LvmDriverConfig rules) {
           throw new Unsupported(
               "LVM pools do not support these options; set discards, the behavior when"
                   + " full and auto-extension individually");
+      case Change.UpdateHolders _ ->
+          throw new Unsupported("LVM does not record holders; unmount the volume on its host");
       case Change.ClearErrors _, Change.ResolveDamage _ ->
           throw new Unsupported("LVM does not record disk errors; see the kernel log");
       case Change.SendPoolMessage _ ->

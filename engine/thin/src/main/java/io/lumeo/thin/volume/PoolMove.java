@@ -135,7 +135,7 @@ public final class PoolMove implements Closeable {
         var directory = TrustedDirectory.open(record.target())) {
       directory.write(
           String.valueOf(files.catalog().getFileName()),
-          volumes.catalog.compacted(List.of()),
+          volumes.catalog.compacted(files.catalog(), List.of()),
           TrustedDirectory.READABLE);
       directory.flush();
       hooks.afterStep();

@@ -49,6 +49,7 @@ public final class ThinVolumeManager implements Closeable {
   volatile PoolFiles files;
 
   private final VolumeDamageManager damage;
+  private final VolumeHolderTable holders;
   private final VolumeCreator creator;
   private final VolumeDeleter deleter;
   private final VolumeRollback rollback;
@@ -109,6 +110,7 @@ public final class ThinVolumeManager implements Closeable {
     resizer = new VolumeResizer(pool, registry);
     comparer = new SnapshotComparer(registry);
     damage = new VolumeDamageManager(pool, registry, errors);
+    holders = new VolumeHolderTable(registry, catalog);
     pool.beforeFirstCommit(catalog::removeShutdownRecord);
   }
 
@@ -298,6 +300,11 @@ public final class ThinVolumeManager implements Closeable {
   /// Returns the pool's disk errors and damage.
   public VolumeDamageManager damage() {
     return damage;
+  }
+
+  /// Returns the holders of the volumes.
+  public VolumeHolderTable holders() {
+    return holders;
   }
 
   /// Returns the pool's uuid, which survives renaming and moving its files.

@@ -2,6 +2,9 @@ package io.lumeo.thin.volume;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
+import io.lumeo.block.holder.LegacyHolderTags;
+import io.lumeo.block.holder.VolumeHolder;
+import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.thin.AutoExtendConfig;
 import io.lumeo.thin.DiscardMode;
 import io.lumeo.thin.PoolOptions;
@@ -40,6 +43,7 @@ import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -58,6 +62,7 @@ import org.jspecify.annotations.Nullable;
 /// - `options` and the pool's options
 /// - `rollback` and the fields of the entry that applies once a rollback is committed
 /// - `delete` and the id of a device that is being deleted
+/// - `holders` and the holders of a device; it does not count as a change
 ///
 /// Records joined by semicolons on one line are atomic. The last record for an id wins. A change
 /// appends its lines in one write and syncs. When most lines are obsolete, the journal is compacted
@@ -71,13 +76,14 @@ import org.jspecify.annotations.Nullable;
 /// The last line may be `closed` with a [PoolShutdownRecord]. It is not part of the journal: the
 /// next change or commit truncates it.
 ///
-/// Not thread-safe: [ThinVolumeManager] synchronizes access. Only [#removeShutdownRecord] and
-/// [#uuid(ThinVolume)] are called without its lock.
+/// Not thread-safe: [ThinVolumeManager] synchronizes access. Only [#removeShutdownRecord],
+/// [#holders] and [#uuid(ThinVolume)] are called without its lock.
 public final class VolumeCatalog implements Closeable {
   private static final int MAX_BYTES = 1 << 30;
   private static final System.Logger LOG = System.getLogger(VolumeCatalog.class.getName());
   private static final String HEADER = "lumeo-catalog 2";
   private static final String SHUTDOWN_RECORD = "closed";
+  private static final String HOLDERS = "holders";
 
   /// The offset of the record in a line, after the checksum and a space.
   private static final int RECORD_OFFSET = 9;
@@ -125,6 +131,7 @@ public final class VolumeCatalog implements Closeable {
   private Path file;
   private final Map<ThinDeviceId, Entry> entries = new LinkedHashMap<>();
   private final List<Consumer<ThinVolume>> watchers = new ArrayList<>();
+  private final Map<ThinDeviceId, VolumeHolders> holders = new ConcurrentHashMap<>();
 
   /// Rollbacks whose outcome is not yet recorded.
   private final Map<ThinDeviceId, PendingRollback> rollbacks = new LinkedHashMap<>();
@@ -183,6 +190,7 @@ public final class VolumeCatalog implements Closeable {
   public static VolumeCatalog open(Path file) throws IOException {
     var catalog = new VolumeCatalog(file);
     catalog.load(catalog.readFile());
+    catalog.convertHolderTags();
     return catalog;
   }
 
@@ -208,7 +216,7 @@ public final class VolumeCatalog implements Closeable {
     return fileName() + ".new";
   }
 
-  private void load(byte[] content) throws StorageException {
+  private void load(byte[] content) throws IOException {
     int damaged = 0;
     for (int begin = 0, next; begin < content.length; begin = next) {
       int stop = endOfLine(content, begin);
@@ -273,7 +281,7 @@ public final class VolumeCatalog implements Closeable {
     }
   }
 
-  private void replayLine(String record) throws StorageException {
+  private void replayLine(String record) throws IOException {
     if (lines++ == 0 && !isHeader(record)) {
       throw new StorageException.Damaged(
           ("file %s has no Lumeo catalog header; if you move it away, volumes will appear"
@@ -284,7 +292,7 @@ public final class VolumeCatalog implements Closeable {
       for (var part : record.split(RECORD_SEPARATOR, -1)) {
         replayRecord(part);
       }
-      if (!isHeader(record) && shutdownRecord == null) {
+      if (!isHeader(record) && !record.startsWith(HOLDERS) && shutdownRecord == null) {
         changeCount++;
       }
     } catch (IllegalArgumentException | DateTimeException | IndexOutOfBoundsException e) {
@@ -299,7 +307,7 @@ public final class VolumeCatalog implements Closeable {
     return record.startsWith("lumeo-catalog ");
   }
 
-  private void replayRecord(String record) throws StorageException {
+  private void replayRecord(String record) throws IOException {
     int space = record.indexOf(' ');
     var type = space < 0 ? record : record.substring(0, space);
     switch (type) {
@@ -318,6 +326,7 @@ public final class VolumeCatalog implements Closeable {
         remove(id);
       }
       case SHUTDOWN_RECORD -> shutdownRecord = parseShutdownRecord(fields(record, space));
+      case HOLDERS -> replayHolders(fields(record, space));
       case "delete" ->
           deletions.add(new ThinDeviceId(Integer.parseInt(record.substring(space + 1))));
       case "rollback" -> {
@@ -346,6 +355,32 @@ public final class VolumeCatalog implements Closeable {
     }
   }
 
+  /// The clients of this host use the original directory, not a copy of it.
+  private void replayHolders(Map<String, String> fields) throws IOException {
+    boolean isCopy = !required(fields, "directory").equals(directoryInode(file));
+    var all =
+        Stream.of(required(fields, "list").split(",", -1))
+            .filter(text -> !text.isEmpty())
+            .map(VolumeHolder::decode)
+            .filter(holder -> !isCopy || holder.lifetime() == null)
+            .toList();
+    holders.put(
+        new ThinDeviceId(Integer.parseInt(required(fields, "id"))), new VolumeHolders(0, all));
+  }
+
+  /// The next change makes the conversion durable.
+  private void convertHolderTags() {
+    for (var entry : List.copyOf(entries.values())) {
+      var found = LegacyHolderTags.in(entry.volume.tags());
+      if (!found.isEmpty()) {
+        var volume = entry.volume.withTags(LegacyHolderTags.retain(entry.volume.tags(), List.of()));
+        putInMemory(new Entry(volume, entry.transactionId, entry.creationTime, entry.originId));
+        holders.putIfAbsent(volume.id(), new VolumeHolders(0, found));
+        needsRewrite = true;
+      }
+    }
+  }
+
   private void apply(Entry entry) {
     var id = entry.volume().id();
     putInMemory(entry);
@@ -360,6 +395,7 @@ public final class VolumeCatalog implements Closeable {
     entries.remove(id);
     rollbacks.remove(id);
     deletions.remove(id);
+    holders.remove(id);
   }
 
   // Queries
@@ -494,10 +530,27 @@ public final class VolumeCatalog implements Closeable {
     options = changed;
   }
 
+  /// A live view, which may have empty records.
+  Map<ThinDeviceId, VolumeHolders> holders() {
+    return Collections.unmodifiableMap(holders);
+  }
+
+  void setHolders(ThinDeviceId id, VolumeHolders changed) throws IOException {
+    write(List.of(format(id, changed, file)));
+    holders.put(id, changed);
+    compactIfNeeded();
+  }
+
+  /// For when the file cannot be written. The next change stores them.
+  void setHoldersInMemory(ThinDeviceId id, VolumeHolders changed) {
+    holders.put(id, changed);
+    needsRewrite = true;
+  }
+
   /// Continues in another file, which has the [#compacted] content.
   synchronized void moveTo(Path target) throws IOException {
     file = target;
-    end = compacted(List.of()).length;
+    end = compacted(target, List.of()).length;
     lines = 2 + liveLines();
     shutdownRecord = null;
     needsRewrite = false;
@@ -596,7 +649,7 @@ public final class VolumeCatalog implements Closeable {
           lines += records.size();
         }
       });
-      changeCount += records.size();
+      changeCount += records.stream().filter(record -> !record.startsWith(HOLDERS)).count();
       shutdownRecord = null;
       shutdownRecordDue = true;
     } catch (StorageException e) {
@@ -711,7 +764,7 @@ public final class VolumeCatalog implements Closeable {
 
   /// Writes the live records and `more` to a temporary file, and renames it over the catalog.
   private void rewrite(List<String> more) throws IOException {
-    var bytes = compacted(more);
+    var bytes = compacted(file, more);
     var fresh = replaceFile(bytes);
     close();
     channel = fresh;
@@ -723,13 +776,18 @@ public final class VolumeCatalog implements Closeable {
   }
 
   /// The content of a file with the live records and `more`.
-  byte[] compacted(List<String> more) {
+  byte[] compacted(Path target, List<String> more) throws IOException {
     int live = liveLines();
     var before = format(options, changeCount - live);
     var text = new StringBuilder(line(HEADER)).append(line(before));
     entries.values().forEach(entry -> text.append(line(format(entry))));
     rollbacks.values().forEach(rollback -> text.append(line(format(rollback))));
     deletions.forEach(id -> text.append(line("delete " + id)));
+    for (var device : holders.entrySet()) {
+      if (!device.getValue().entries().isEmpty()) {
+        text.append(line(format(device.getKey(), device.getValue(), target)));
+      }
+    }
     more.forEach(record -> text.append(line(record)));
     return text.toString().getBytes(StandardCharsets.UTF_8);
   }
@@ -779,6 +837,20 @@ public final class VolumeCatalog implements Closeable {
 
   private String format(Entry entry) {
     return "put" + join(fields(entry));
+  }
+
+  private static String format(ThinDeviceId id, VolumeHolders record, Path catalog)
+      throws IOException {
+    var list = record.entries().stream().map(VolumeHolder::encode).collect(Collectors.joining(","));
+    return HOLDERS
+        + join(
+            new TreeMap<>(
+                Map.of("id", id.toString(), "directory", directoryInode(catalog), "list", list)));
+  }
+
+  private static String directoryInode(Path catalog) throws IOException {
+    return String.valueOf(
+        Files.getAttribute(catalog.toAbsolutePath().resolveSibling("."), "unix:ino"));
   }
 
   private String format(PendingRollback rollback) {

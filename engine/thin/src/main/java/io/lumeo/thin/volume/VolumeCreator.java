@@ -61,6 +61,10 @@ final class VolumeCreator {
           catalog.put(List.of(registry.entry(created, origin)));
         }
         case ThinPoolMessage.Delete(var id) -> {
+          if (registry.names().contains(id)) {
+            var volume = registry.volume(id);
+            registry.holdersOf(volume).requireEmpty(volume.name());
+          }
           pool.message(message);
           registry.remove(id);
         }

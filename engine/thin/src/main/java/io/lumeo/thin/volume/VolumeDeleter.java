@@ -50,6 +50,7 @@ final class VolumeDeleter {
   }
 
   void requireDeletable(ThinVolume volume) throws IOException {
+    registry.holdersOf(volume).requireEmpty(volume.name());
     try {
       pool.requireDeletable(volume.id());
     } catch (StorageException.Busy e) {

@@ -2,6 +2,7 @@ package io.lumeo.thin.volume;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
+import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.ThinDevice;
@@ -48,6 +49,8 @@ public final class VolumeRegistry implements Closeable {
 
   /// Deleted devices that still hold blocks and are not currently being reclaimed.
   private final Queue<ThinDeviceId> pendingDeletions = new ArrayDeque<>();
+
+  private boolean isClosed;
 
   /// A held lock.
   interface LockGuard extends AutoCloseable {
@@ -247,6 +250,17 @@ public final class VolumeRegistry implements Closeable {
     }
   }
 
+  void requireOpen() throws StorageException {
+    if (isClosed) {
+      throw new StorageException.Failed("the pool is closed; open it again");
+    }
+  }
+
+  VolumeHolders holdersOf(ThinVolume volume) {
+    return VolumeHolderTable.living(
+        catalog.holders().getOrDefault(volume.id(), VolumeHolders.NONE));
+  }
+
   /// Whether no commit and no change has failed.
   boolean isIntact() {
     var mode = pool.status().mode();
@@ -286,6 +300,7 @@ public final class VolumeRegistry implements Closeable {
     var changed = new ArrayList<VolumeCatalog.Entry>();
     changed.add(entry(after));
     if (!after.name().equals(before.name())) {
+      holdersOf(before).requireEmpty(before.name());
       var origin = entry(before);
       for (var entry : catalog.entries()) {
         if (entry.isDerivedFrom(origin)) {
@@ -389,6 +404,7 @@ public final class VolumeRegistry implements Closeable {
   /// Closes the external origins.
   @Override
   public void close() throws IOException {
+    isClosed = true;
     externalOrigins.close();
   }
 }

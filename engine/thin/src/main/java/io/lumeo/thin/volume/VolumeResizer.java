@@ -52,6 +52,7 @@ final class VolumeResizer {
   /// Runs without the lock until the size is recorded, because it may wait for another thread to
   /// free space.
   private ThinVolume shrink(ThinVolume before, long sizeBytes) throws IOException {
+    registry.holdersOf(before).requireUnused(before.name());
     try (var device = registry.open(before.id())) {
       var shrink = shrink(device, before, sizeBytes);
       try {

@@ -46,6 +46,7 @@ final class VolumeRollback {
         throw new StorageException.InvalidArgument(
             "'%s' cannot be rolled back to itself; specify a snapshot".formatted(target.name()));
       }
+      registry.holdersOf(target).requireUnused(target.name());
       registry.resolveRollbacks();
       var externalOrigin = registry.externalOrigin(source);
       var after =

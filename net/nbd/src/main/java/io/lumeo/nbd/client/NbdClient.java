@@ -5,9 +5,8 @@ import io.lumeo.block.ExtentState;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
-import io.lumeo.nbd.NbdContentId;
+import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.NbdExportInfo;
-import io.lumeo.nbd.NbdExportPrefix;
 import io.lumeo.nbd.protocol.NbdChannel;
 import io.lumeo.nbd.protocol.NbdCommand;
 import io.lumeo.nbd.protocol.NbdProtocol;
@@ -20,6 +19,7 @@ import java.lang.foreign.MemorySegment;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.StandardSocketOptions;
+import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.nio.file.attribute.UserPrincipal;
@@ -106,16 +106,30 @@ public final class NbdClient implements BlockDevice {
     }
   }
 
-  /// Asks a Lumeo server for the identity of an export's content.
+  /// Sends a request to a Lumeo server on a connection of its own.
   ///
-  /// @return empty if the export does not exist or the server does not tell, as in release 0.1.0
-  /// @throws IOException if the connection or the handshake fails
-  public static Optional<NbdContentId> identify(SocketAddress address, String exportName)
+  /// @param tls as for [#connect(SocketAddress, String, SSLContext)]
+  /// @param owner the user who must be serving a Unix socket; null for any
+  /// @throws NbdRefusalException if the server refuses
+  /// @throws StorageException.NotFound if it has no such export
+  /// @throws StorageException.Denied if another user serves the socket; nothing is sent then
+  public static NbdControlRequest.ControlReply control(
+      SocketAddress address,
+      NbdControlRequest request,
+      @Nullable SSLContext tls,
+      @Nullable String owner)
       throws IOException {
-    try (var client = connect(address, NbdExportPrefix.IDENTIFY + exportName)) {
-      return NbdContentId.parse(client.negotiated.description());
-    } catch (StorageException.NotFound _) {
-      return Optional.empty();
+    try (var channel = open(address)) {
+      if (owner != null && address instanceof UnixDomainSocketAddress) {
+        var user = channel.socket().getOption(ExtendedSocketOptions.SO_PEERCRED).user().getName();
+        if (!user.equals(owner)) {
+          throw new StorageException.Denied(
+              "the pool belongs to user %s, but %s is served by user %s; check who has replaced that socket"
+                  .formatted(owner, address, user));
+        }
+      }
+      return NbdClientHandshake.control(
+          channel, request, tls == null ? null : engine(tls, address));
     }
   }
 

@@ -3,6 +3,8 @@ package io.lumeo.nbd.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.holder.VolumeHolder;
+import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.SocketAddressFormatter;
 import io.lumeo.nbd.protocol.NbdChannel;
@@ -56,6 +58,37 @@ final class NbdClientHandshake {
         });
     handshake.send(NbdProtocol.OPT_ABORT, new byte[0]);
     return exports;
+  }
+
+  static NbdControlRequest.ControlReply control(
+      NbdChannel channel, NbdControlRequest request, @Nullable SSLEngine tls) throws IOException {
+    var handshake = new NbdClientHandshake(channel);
+    handshake.exchangeFlags();
+    if (tls != null) {
+      handshake.startTls(tls);
+    }
+    var replies = new ArrayList<NbdControlRequest.ControlReply>();
+    var last =
+        handshake.requestOption(
+            NbdControlRequest.OPTION,
+            request.encode().getBytes(UTF_8),
+            reply -> {
+              if (reply.type == NbdControlRequest.OPTION && replies.isEmpty()) {
+                long sizeBytes = reply.data.getLong();
+                replies.add(
+                    new NbdControlRequest.ControlReply(
+                        VolumeHolder.sanitize(UTF_8.decode(reply.data).toString()), sizeBytes));
+              }
+            });
+    var _ = handshake.tryOption(NbdProtocol.OPT_ABORT, new byte[0]);
+    if (last.type == NbdProtocol.REP_ERR_UNSUP) {
+      throw new StorageException.Unsupported(
+          "the NBD server is older than this client, or is not Lumeo; upgrade and restart it first");
+    }
+    if (last.isError() || replies.isEmpty()) {
+      throw rejection(request.export(), last);
+    }
+    return replies.getFirst();
   }
 
   private record OptionReply(int type, ByteBuffer data) {

@@ -1,30 +1,33 @@
 package io.lumeo.nbd.server;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.holder.HolderLifetime;
+import io.lumeo.block.holder.VolumeHolder;
+import io.lumeo.nbd.NbdContentId;
+import io.lumeo.nbd.NbdControlRequest;
+import io.lumeo.nbd.NbdControlRequest.Operation;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportInfo;
-import io.lumeo.nbd.NbdExportPrefix;
-import io.lumeo.nbd.NbdExportProvider;
 import io.lumeo.nbd.NbdGrant;
+import io.lumeo.nbd.writer.HolderConnection;
+import io.lumeo.nbd.writer.HolderRegistry;
 import io.lumeo.nbd.writer.InaccessibleExport;
-import io.lumeo.nbd.writer.NbdWriterSession;
+import io.lumeo.nbd.writer.NbdPeer;
 import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.channels.SocketChannel;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import jdk.net.UnixDomainPrincipal;
 import org.jspecify.annotations.Nullable;
 
-/// The exports as one connection sees them: restricted to its client's grants, and with the names
-/// of [NbdExportPrefix].
-final class NbdClientExports implements NbdExportProvider {
-  private static final Pattern PINNED =
-      Pattern.compile(NbdExportPrefix.GENERATION + "(\\d{1,18})/(.*)");
-
+/// The exports as one connection sees them: restricted to its client's grants, and subject to their
+/// holders.
+final class NbdClientExports implements NbdNegotiationHandler {
   private final NbdServer server;
-  private final NbdWriterSession writer;
+  private final SocketChannel socket;
 
   /// Null for a client that may use all exports.
   private volatile @Nullable RestrictedClient restricted;
@@ -32,16 +35,19 @@ final class NbdClientExports implements NbdExportProvider {
   /// The grant of the last export opened.
   private volatile @Nullable NbdGrant grant;
 
-  /// The size of the last export opened, if its client reconnects.
+  /// The size of the selected export, if its client is a guest.
   private volatile long reconnectingSizeBytes = Long.MAX_VALUE;
 
-  private boolean trimZeroes;
-  private boolean identifies;
+  /// The name of the last export opened.
+  private LegacyExportName opened = LegacyExportName.parse("");
+
+  private volatile @Nullable HolderConnection connection;
 
   /// @param otherUser null for a client that may use all exports
-  NbdClientExports(NbdServer server, @Nullable UnixDomainPrincipal otherUser) {
+  NbdClientExports(
+      NbdServer server, SocketChannel socket, @Nullable UnixDomainPrincipal otherUser) {
     this.server = server;
-    this.writer = new NbdWriterSession(server.writers(), server.addresses());
+    this.socket = socket;
     this.restricted = otherUser == null ? null : RestrictedClient.of(otherUser);
   }
 
@@ -60,23 +66,97 @@ final class NbdClientExports implements NbdExportProvider {
   }
 
   @Override
-  public NbdExport open(String name) throws IOException {
-    var previous = grant;
-    try {
-      return writer.open(name, this::openUnclaimed);
-    } catch (IOException e) {
-      grant = previous; // the negotiation keeps the previous export
-      throw e;
+  public NbdExport open(String text) throws IOException {
+    var parsed = LegacyExportName.parse(text);
+    var name = parsed.name();
+    var found = findGrant(name.volume(), parsed.request());
+    var export = open(name.volume(), found, name.reconnects() || parsed.request() != null);
+    opened = parsed;
+    grant = found;
+    return export;
+  }
+
+  private NbdExport open(String volume, @Nullable NbdGrant found, boolean reconnects)
+      throws IOException {
+    var all = server.exports();
+    if (found == null) {
+      return reconnects ? all.openReconnecting(volume) : all.open(volume);
+    }
+    server.grantEnforcer().start();
+    return all.openGranted(found, reconnects);
+  }
+
+  @Override
+  public NbdExport select(NbdExport export) throws IOException {
+    var generation = opened.generation();
+    var request = opened.request();
+    if (generation != null
+        && export.contentId().filter(id -> id.generation() != generation).isPresent()) {
+      return InaccessibleExport.replacing(export);
+    }
+    if (request != null) {
+      var _ = execute(new NbdControlRequest(request.operation(), uuidOf(export), request.holder()));
+      return InaccessibleExport.replacing(export);
+    }
+    var holders = server.holders();
+    if (holders != null) {
+      var joined =
+          holders.connect(export, opened.name(), opened.isGuest(), peer(grant, opened.isGuest()));
+      if (joined.isDetached()) {
+        joined.close();
+        return InaccessibleExport.replacing(export);
+      }
+      connection = joined;
+    } else if (!opened.name().holder().isEmpty()) {
+      return InaccessibleExport.replacing(export);
+    }
+    reconnectingSizeBytes = opened.isGuest() ? export.device().sizeBytes() : Long.MAX_VALUE;
+    return export;
+  }
+
+  @Override
+  public NbdControlRequest.ControlReply execute(NbdControlRequest request) throws IOException {
+    var found = findGrant(request.export(), request);
+    var operation = request.operation();
+    if (operation == Operation.RELEASE || operation == Operation.CHECK) {
+      var uuid = found == null ? request.export() : found.uuid();
+      var id = holderOf(request).id();
+      if (operation == Operation.RELEASE) {
+        registry().release(uuid, id, peer(found, false));
+      } else if (!registry().isAttached(uuid, id, peer(found, false))) {
+        throw new StorageException.NotFound("the attachment is no longer recorded");
+      }
+      return new NbdControlRequest.ControlReply(uuid, 0);
+    }
+    try (var export = open(request.export(), found, true)) {
+      if (operation == Operation.ATTACH || operation == Operation.TAKE_OVER) {
+        registry()
+            .attach(
+                export, holderOf(request), peer(found, false), operation == Operation.TAKE_OVER);
+      } else if (operation == Operation.REFRESH && !export.readOnly()) {
+        server.disconnectOutdatedClients(export);
+      }
+      return new NbdControlRequest.ControlReply(uuidOf(export), export.device().sizeBytes());
     }
   }
 
-  NbdWriterSession writer() {
-    return writer;
+  /// Null until an export is selected, and if it has no holders.
+  @Nullable HolderConnection connection() {
+    return connection;
   }
 
-  private NbdExport openUnclaimed(String name) throws IOException {
-    trimZeroes = name.startsWith(NbdExportPrefix.TRIM_ZEROES);
-    return openPrefixed(name.substring(trimZeroes ? NbdExportPrefix.TRIM_ZEROES.length() : 0));
+  /// Ends the connection's use of its volume.
+  ///
+  /// @param isClean whether the client has asked for that
+  void leave(boolean isClean) {
+    var ended = connection;
+    connection = null;
+    if (ended != null) {
+      if (isClean) {
+        ended.onDisconnectRequest();
+      }
+      ended.close();
+    }
   }
 
   /// Identifies the client by its trusted TLS certificate.
@@ -94,72 +174,67 @@ final class NbdClientExports implements NbdExportProvider {
     return Objects.requireNonNull(restricted).valid(current).anyMatch(it -> it.covers(held));
   }
 
-  /// Whether the last export was opened with [NbdExportPrefix#TRIM_ZEROES].
   boolean trimZeroes() {
-    return trimZeroes;
+    return opened.name().trimZeroes();
   }
 
-  private NbdExport openPrefixed(String name) throws IOException {
-    identifies = name.startsWith(NbdExportPrefix.IDENTIFY);
-    if (identifies) {
-      return InaccessibleExport.replacing(
-          openCurrent(name.substring(NbdExportPrefix.IDENTIFY.length())));
-    }
-    var pinned = PINNED.matcher(name);
-    if (!pinned.matches()) {
-      var export = openCurrent(name);
-      if (name.startsWith(NbdExportPrefix.RECONNECT)) {
-        export.expectUncheckedReconnection();
-      }
-      return export;
-    }
-    long generation = Long.parseLong(pinned.group(1));
-    var export = openCurrent(pinned.group(2));
-    return export.contentId().filter(id -> id.generation() != generation).isPresent()
-        ? InaccessibleExport.replacing(export)
-        : export;
-  }
-
-  private NbdExport openCurrent(String name) throws IOException {
-    if (name.startsWith(NbdExportPrefix.RECONNECT)) {
-      var plain = name.substring(NbdExportPrefix.RECONNECT.length());
-      var export = openPermitted(plain, true);
-      reconnectingSizeBytes = export.device().sizeBytes();
-      return export;
-    }
-
-    boolean refreshes = name.startsWith(NbdExportPrefix.REFRESH);
-    var export =
-        openPermitted(name.substring(refreshes ? NbdExportPrefix.REFRESH.length() : 0), false);
-    reconnectingSizeBytes = Long.MAX_VALUE;
-    if (refreshes && !export.readOnly()) {
-      server.disconnectOutdatedClients(export);
-    }
-    return export;
-  }
-
-  /// Whether the client reconnects, and was told a size below `sizeBytes`. A fenced client is
-  /// excluded, because it could take the volume back on a new connection.
+  /// Whether the client is a guest, and was told a size below `sizeBytes`.
   boolean isOutdated(long sizeBytes) {
-    return reconnectingSizeBytes < sizeBytes && !writer.isFenced();
+    return reconnectingSizeBytes < sizeBytes;
   }
 
-  private NbdExport openPermitted(String name, boolean reconnects) throws IOException {
-    var all = server.exports();
+  private @Nullable NbdGrant findGrant(String volume, @Nullable NbdControlRequest request)
+      throws IOException {
     var client = restricted;
-    if (client == null) {
-      return reconnects ? all.openReconnecting(name) : all.open(name);
-    }
+    boolean isQuery =
+        request != null
+            && (request.operation() == Operation.IDENTIFY
+                || request.operation() == Operation.CHECK);
+    return client == null
+        ? null
+        : client.require(
+            server.exports().grants(),
+            volume,
+            isQuery ? StorageException.NotFound::new : StorageException.Denied::new);
+  }
 
-    var found =
-        client.require(
-            all.grants(),
-            name,
-            identifies ? StorageException.NotFound::new : StorageException.Denied::new);
-    var export = all.openGranted(found, reconnects);
-    grant = found;
-    writer.onGranted(found.grantee());
-    server.grantEnforcer().start();
-    return export;
+  private NbdPeer peer(@Nullable NbdGrant found, boolean isGuest) throws IOException {
+    var client =
+        found == null
+            ? VolumeHolder.LOCAL
+            : VolumeHolder.sanitize(found.grantee().substring(found.grantee().indexOf(' ') + 1));
+    return found != null && socket.getRemoteAddress() instanceof InetSocketAddress remote
+        ? new NbdPeer(
+            client,
+            remote.getAddress().getHostAddress(),
+            NbdPeer.Trust.REMOTE,
+            null,
+            this::disconnect)
+        : new NbdPeer(
+            client,
+            VolumeHolder.hostName(),
+            found == null ? NbdPeer.Trust.OWNER : NbdPeer.Trust.LOCAL_USER,
+            isGuest ? HolderLifetime.ofPeer(socket) : null,
+            this::disconnect);
+  }
+
+  private void disconnect() {
+    NbdConnection.close(socket);
+  }
+
+  private HolderRegistry registry() throws StorageException {
+    return Optional.ofNullable(server.holders())
+        .orElseThrow(() -> new StorageException.Unsupported("this server records no attachments"));
+  }
+
+  private static VolumeHolder holderOf(NbdControlRequest request) throws StorageException {
+    return Optional.ofNullable(request.holder())
+        .filter(it -> !it.id().isEmpty())
+        .orElseThrow(
+            () -> new StorageException.InvalidArgument("the request has a malformed attachment"));
+  }
+
+  private static String uuidOf(NbdExport export) {
+    return export.contentId().map(NbdContentId::uuid).orElse(export.name());
   }
 }

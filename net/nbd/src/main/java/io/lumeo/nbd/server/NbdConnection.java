@@ -9,6 +9,7 @@ import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import jdk.net.ExtendedSocketOptions;
 import org.jspecify.annotations.Nullable;
@@ -124,6 +125,10 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
 
   /// Closes the socket without waiting for in-flight requests.
   void closeChannel() {
+    close(channel);
+  }
+
+  static void close(SocketChannel channel) {
     try {
       channel.close();
     } catch (IOException e) {
@@ -145,7 +150,7 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
           new NbdRequestProcessor(
               stream,
               session,
-              exports.writer().device(session.export()),
+              Objects.requireNonNullElse(exports.connection(), session.export().device()),
               exports.trimZeroes(),
               resources,
               counters,
@@ -168,7 +173,7 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
     var outcome = Outcome.FAILED_HANDSHAKE;
     try {
       configure();
-      exports.writer().onConnected(channel.getRemoteAddress(), this::closeChannel);
+
       var session =
           NbdServerHandshake.run(
               stream, tls, exports, resources.limits(), () -> draining, this::onExportSelected);
@@ -182,7 +187,7 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
       LOG.log(Level.ERROR, "Handshake failed", e);
     }
     closeChannel();
-    exports.writer().close();
+    exports.leave(false);
     server.onConnectionClosed(this, outcome);
     return null;
   }
@@ -200,7 +205,7 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
     if (channel.getLocalAddress() instanceof InetSocketAddress) {
       channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
       channel.setOption(StandardSocketOptions.SO_KEEPALIVE, true);
-      // A dead client loses its connection, and thus its volume, after three minutes.
+      // A dead client loses its connection after three minutes.
       channel.setOption(ExtendedSocketOptions.TCP_KEEPIDLE, 30);
       channel.setOption(ExtendedSocketOptions.TCP_KEEPINTERVAL, 15);
       channel.setOption(ExtendedSocketOptions.TCP_KEEPCOUNT, 10);
@@ -224,7 +229,8 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
   private void end(NbdHandshakeResult session, NbdExportCounters counters) {
     closeChannel();
     client = null;
-    exports.writer().close();
+    var served = processor;
+    exports.leave(served != null && served.hasDisconnectRequest());
     try {
       session.export().close();
     } catch (IOException e) {

@@ -1,8 +1,8 @@
 package io.lumeo.nbd.server;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.NbdExport;
-import io.lumeo.nbd.NbdExportProvider;
 import io.lumeo.nbd.NbdLimits;
 import io.lumeo.nbd.NbdMetadataContext;
 import io.lumeo.nbd.protocol.NbdProtocol;
@@ -40,7 +40,7 @@ final class NbdOptionNegotiator implements Closeable {
   /// Each selected context uses memory in a block status request.
   private static final int MAX_CONTEXTS = 4;
 
-  private final NbdExportProvider exports;
+  private final NbdNegotiationHandler exports;
   private final NbdLimits limits;
   private final BooleanSupplier shuttingDown;
   private final NbdOptionReplyEncoder replies = new NbdOptionReplyEncoder();
@@ -56,7 +56,10 @@ final class NbdOptionNegotiator implements Closeable {
   private record OpenedExport(String name, NbdExport export) {}
 
   NbdOptionNegotiator(
-      NbdExportProvider exports, NbdLimits limits, NbdTlsState tls, BooleanSupplier shuttingDown) {
+      NbdNegotiationHandler exports,
+      NbdLimits limits,
+      NbdTlsState tls,
+      BooleanSupplier shuttingDown) {
     this.tls = tls;
     this.exports = exports;
     this.limits = limits;
@@ -119,6 +122,7 @@ final class NbdOptionNegotiator implements Closeable {
       case NbdProtocol.OPT_INFO -> info(option, data, NextPhase.OPTION);
       case NbdProtocol.OPT_GO -> info(option, data, NextPhase.TRANSMISSION);
       case NbdProtocol.OPT_STRUCTURED_REPLY -> structuredReply(data);
+      case NbdControlRequest.OPTION -> control(data);
       case NbdProtocol.OPT_LIST_META_CONTEXT, NbdProtocol.OPT_SET_META_CONTEXT ->
           metaContext(option, data);
       default -> reject(option, NbdProtocol.REP_ERR_UNSUP, "The option is not supported");
@@ -169,7 +173,7 @@ final class NbdOptionNegotiator implements Closeable {
       return NextPhase.END;
     }
     try {
-      var export = open(name);
+      var export = select(name);
       replies.exportName(export.device().sizeBytes(), transmissionFlags(export), zeroes);
       return NextPhase.TRANSMISSION;
     } catch (IOException _) {
@@ -243,7 +247,7 @@ final class NbdOptionNegotiator implements Closeable {
       if (name == null || data.remaining() != count * Short.BYTES) {
         return reject(option, NbdProtocol.REP_ERR_INVALID, "The option's data is malformed");
       }
-      var export = open(name);
+      var export = next == NextPhase.TRANSMISSION ? select(name) : open(name);
       replies.infoExport(option, export.device().sizeBytes(), transmissionFlags(export));
       replies.infoBlockSize(option, 1, preferredBytes(export), limits.payloadBytes());
       while (data.hasRemaining()) {
@@ -343,6 +347,23 @@ final class NbdOptionNegotiator implements Closeable {
       opened = new OpenedExport(name, export);
     }
     return export;
+  }
+
+  private NbdExport select(String name) throws IOException {
+    var export = exports.select(open(name));
+    opened = new OpenedExport(name, export);
+    return export;
+  }
+
+  private NextPhase control(ByteBuffer data) {
+    try {
+      replies.control(
+          exports.execute(NbdControlRequest.decode(String.valueOf(NbdStringCodec.decode(data)))));
+      replies.ack(NbdControlRequest.OPTION);
+      return NextPhase.OPTION;
+    } catch (IOException e) {
+      return reject(NbdControlRequest.OPTION, e);
+    }
   }
 
   private int transmissionFlags(NbdExport export) {

@@ -1,5 +1,6 @@
 package io.lumeo.nbd.server;
 
+import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.protocol.NbdProtocol;
 import io.lumeo.nbd.protocol.NbdStringCodec;
@@ -20,6 +21,18 @@ final class NbdOptionReplyEncoder {
 
   void ack(int option) {
     reply(option, NbdProtocol.REP_ACK, new byte[0]);
+  }
+
+  /// The size in 64 bits, followed by the UUID.
+  void control(NbdControlRequest.ControlReply volume) {
+    byte[] uuid = NbdStringCodec.encodeTruncated(volume.uuid());
+    reply(
+        NbdControlRequest.OPTION,
+        NbdControlRequest.OPTION,
+        ByteBuffer.allocate(Long.BYTES + uuid.length)
+            .putLong(volume.sizeBytes())
+            .put(uuid)
+            .array());
   }
 
   void error(int option, int error, String message) {

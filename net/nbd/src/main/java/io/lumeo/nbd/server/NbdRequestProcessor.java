@@ -71,6 +71,7 @@ final class NbdRequestProcessor {
 
   private final NbdHandshakeResult session;
   private final boolean trimZeroes;
+  private volatile boolean hasDisconnectRequest;
   private final BlockDevice device;
   private final String volumeId;
   private final NbdRequestValidator validator;
@@ -173,6 +174,10 @@ final class NbdRequestProcessor {
     end();
   }
 
+  boolean hasDisconnectRequest() {
+    return hasDisconnectRequest;
+  }
+
   /// Fails all later requests with ESHUTDOWN, or drops them without a reply.
   void drain(boolean dropRequests) {
     dropping = dropRequests;
@@ -270,6 +275,7 @@ final class NbdRequestProcessor {
       long lengthBytes = NbdRequestLayout.lengthBytes(segment, at);
       requests.consume(NbdRequestLayout.BYTES);
       if (command == NbdCommand.DISCONNECT) {
+        hasDisconnectRequest = true;
         return true;
       }
       if (!serve(command, flags, cookie, offset, lengthBytes)) {

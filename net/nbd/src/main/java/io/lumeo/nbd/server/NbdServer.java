@@ -7,7 +7,7 @@ import io.lumeo.nbd.NbdExportStatistics;
 import io.lumeo.nbd.NbdLimits;
 import io.lumeo.nbd.NbdServerStatistics;
 import io.lumeo.nbd.SocketAddressFormatter;
-import io.lumeo.nbd.writer.NbdWriterRegistry;
+import io.lumeo.nbd.writer.HolderRegistry;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -51,7 +51,7 @@ public final class NbdServer implements Closeable {
 
   private final NbdExportProvider exports;
   private final NbdServerContext resources;
-  private final NbdWriterRegistry writers;
+  private final @Nullable HolderRegistry holders;
   private final List<NbdListener> listeners = new CopyOnWriteArrayList<>();
   private final Map<String, NbdExportCounters> counters = new ConcurrentHashMap<>();
   private final Set<NbdConnection> connections = ConcurrentHashMap.newKeySet();
@@ -63,9 +63,9 @@ public final class NbdServer implements Closeable {
   private final GrantEnforcer grantEnforcer;
   private boolean closed; // guarded by connections
 
-  private NbdServer(
-      NbdExportProvider exports, NbdServerContext resources, NbdWriterRegistry writers) {
-    this.writers = writers;
+  private NbdServer(NbdExportProvider exports, NbdServerContext resources, Duration writerGrace) {
+    var store = exports.holderStore();
+    this.holders = store == null ? null : new HolderRegistry(store, writerGrace);
     this.exports = exports;
     this.resources = resources;
     this.grantEnforcer = new GrantEnforcer(exports, connections);
@@ -160,9 +160,7 @@ public final class NbdServer implements Closeable {
     public NbdServer start() throws IOException {
       var server =
           new NbdServer(
-              exports,
-              NbdServerContext.create(limits, allocator, readers, clock),
-              new NbdWriterRegistry(writerGrace, NbdWriterRegistry.installedLookup()));
+              exports, NbdServerContext.create(limits, allocator, readers, clock), writerGrace);
       try {
         for (var address : addresses) {
           if (tls == null && isRemote(address)) {
@@ -175,6 +173,9 @@ public final class NbdServer implements Closeable {
       } catch (IOException | RuntimeException e) {
         server.close();
         throw e;
+      }
+      if (server.holders != null) {
+        server.holders.start();
       }
       server.listeners.forEach(listener -> server.serve(listener, tlsFor(listener.address())));
       return server;
@@ -273,6 +274,9 @@ public final class NbdServer implements Closeable {
       closed = true;
     }
     grantEnforcer.close();
+    if (holders != null) {
+      holders.close();
+    }
     listeners.forEach(NbdListener::close);
     connections.forEach(connection -> connection.rejectNewRequests(dropRequests));
     var timeout = resources.limits().shutdown();
@@ -290,16 +294,16 @@ public final class NbdServer implements Closeable {
     return grantEnforcer;
   }
 
-  NbdWriterRegistry writers() {
-    return writers;
+  @Nullable HolderRegistry holders() {
+    return holders;
   }
 
   NbdExportProvider exports() {
     return exports;
   }
 
-  /// Implements [io.lumeo.nbd.NbdExportPrefix#REFRESH]. Requests in flight complete first, so none
-  /// can overwrite what a client sends after reconnecting.
+  /// Implements a refresh. Requests in flight complete first, so none can overwrite what a client
+  /// sends after reconnecting.
   void disconnectOutdatedClients(NbdExport export) {
     for (var connection : connections) {
       if (connection.isOutdatedClientOf(export)) {
@@ -327,7 +331,7 @@ public final class NbdServer implements Closeable {
     accepted.increment();
     var connection =
         new NbdConnection(
-            channel, tls, limiter, this, new NbdClientExports(this, otherUser), resources);
+            channel, tls, limiter, this, new NbdClientExports(this, channel, otherUser), resources);
     synchronized (connections) {
       if (closed
           || !(otherUser == null

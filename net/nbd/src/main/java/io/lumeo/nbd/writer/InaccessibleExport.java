@@ -66,7 +66,7 @@ public record InaccessibleExport(String name, String description, long sizeBytes
 
   private StorageException failure() {
     return new StorageException.Failed(
-        "'%s' was rolled back, shrunk or taken over after this client attached it; attach it again"
+        "'%s' was detached by force, taken over or rolled back; stop this client, and see the volume's holders"
             .formatted(name));
   }
 }

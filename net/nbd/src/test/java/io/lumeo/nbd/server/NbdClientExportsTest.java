@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.reflect.Proxy;
 import java.net.UnixDomainSocketAddress;
+import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributes;
@@ -76,10 +77,11 @@ class NbdClientExportsTest {
   @Test
   void anotherUserGetsNothingWithoutAGrant() throws IOException {
     var owner = Files.readAttributes(directory, PosixFileAttributes.class);
-    try (var server = NbdServerFixture.ofMemory()) {
+    try (var server = NbdServerFixture.ofMemory();
+        var socket = SocketChannel.open()) {
       var exports =
           new NbdClientExports(
-              server.server, new UnixDomainPrincipal(owner.owner(), owner.group()));
+              server.server, socket, new UnixDomainPrincipal(owner.owner(), owner.group()));
       assertThat(exports.list()).isEmpty();
       for (var name :
           List.of(
@@ -105,11 +107,12 @@ class NbdClientExportsTest {
     var user = new NbdGrant("uuid", "disk", "user:" + owner.owner().getName(), "user", false, null);
     var group =
         new NbdGrant("uuid", "disk", "group:" + owner.group().getName(), "group", false, null);
-    try (var server = NbdServerFixture.ofMemory()) {
+    try (var server = NbdServerFixture.ofMemory();
+        var socket = SocketChannel.open()) {
       server.exports.setGrants(user, group);
       var exports =
           new NbdClientExports(
-              server.server, new UnixDomainPrincipal(owner.owner(), owner.group()));
+              server.server, socket, new UnixDomainPrincipal(owner.owner(), owner.group()));
       exports.open("disk").close();
 
       assertThat(exports.grant()).contains(user);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.StorageException;
+import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.NbdExportProvider;
@@ -34,7 +35,10 @@ class NbdOptionNegotiatorTest {
   void start() {
     negotiator =
         new NbdOptionNegotiator(
-            exports, NbdLimits.DEFAULT, NbdTlsState.UNAVAILABLE, () -> shuttingDown);
+            new Unrestricted(exports),
+            NbdLimits.DEFAULT,
+            NbdTlsState.UNAVAILABLE,
+            () -> shuttingDown);
     assertThat(negotiator.acceptClientFlags(3)).isTrue();
   }
 
@@ -197,7 +201,10 @@ class NbdOptionNegotiatorTest {
     var withContexts = TestExports.of("with-contexts", new MemoryDevice(5));
     negotiator =
         new NbdOptionNegotiator(
-            withContexts, NbdLimits.DEFAULT, NbdTlsState.UNAVAILABLE, () -> false);
+            new Unrestricted(withContexts),
+            NbdLimits.DEFAULT,
+            NbdTlsState.UNAVAILABLE,
+            () -> false);
     negotiator.acceptClientFlags(3);
     structured();
     ask(NbdProtocol.OPT_LIST_META_CONTEXT, RawNbdClient.contexts("with-contexts"));
@@ -290,7 +297,8 @@ class NbdOptionNegotiatorTest {
           }
         };
     negotiator =
-        new NbdOptionNegotiator(failing, NbdLimits.DEFAULT, NbdTlsState.UNAVAILABLE, () -> false);
+        new NbdOptionNegotiator(
+            new Unrestricted(failing), NbdLimits.DEFAULT, NbdTlsState.UNAVAILABLE, () -> false);
     negotiator.acceptClientFlags(3);
     structured();
     ask(NbdProtocol.OPT_GO, RawNbdClient.info("disk"));
@@ -348,5 +356,27 @@ class NbdOptionNegotiatorTest {
       replies.add(new Reply(option, type, new String(data, UTF_8)));
     }
     return replies;
+  }
+
+  private record Unrestricted(NbdExportProvider exports) implements NbdNegotiationHandler {
+    @Override
+    public List<NbdExportInfo> list() throws IOException {
+      return exports.list();
+    }
+
+    @Override
+    public NbdExport open(String name) throws IOException {
+      return exports.open(name);
+    }
+
+    @Override
+    public NbdExport select(NbdExport export) {
+      return export;
+    }
+
+    @Override
+    public NbdControlRequest.ControlReply execute(NbdControlRequest request) throws IOException {
+      throw new StorageException.Unsupported("no holders");
+    }
   }
 }

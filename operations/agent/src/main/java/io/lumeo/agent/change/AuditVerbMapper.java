@@ -61,6 +61,12 @@ final class AuditVerbMapper {
       case Change.SetErrorIfNoSpace c -> verb("pool.set", c.pool());
       case Change.SetAutoExtend c -> verb("pool.set", c.pool());
       case Change.SetPoolOptions c -> verb("pool.set", c.pool());
+      case Change.UpdateHolders c ->
+          switch (c.action()) {
+            case DETACH -> verb("volume.detach", c.volume());
+            case UNBLOCK -> verb("volume.unblock", c.volume());
+            case PUBLISH -> verb("volume.attach", c.volume());
+          };
       case Change.ClearErrors c -> verb("pool.clear-errors", c.pool());
       case Change.ResolveDamage c -> verb("pool.scrub", c.volume());
       case Change.SendPoolMessage c -> verb("pool.message", c.pool());

@@ -89,7 +89,8 @@ public record InventoryPage(Inventory system, List<Volume> templates, List<Inven
               attributes.dataPool(),
               sequence,
               null,
-              attributes.damage()));
+              attributes.damage(),
+              attributes.holders()));
     }
   }
 

@@ -2,7 +2,7 @@ package io.lumeo.service.inventory;
 
 import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.nbd.NbdExportPrefix;
+import io.lumeo.nbd.NbdExportName;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.local.ResolvedStorageSystem;
 import io.lumeo.storage.StorageSystemException;
@@ -56,7 +56,7 @@ public record VolumeExport(
   }
 
   static VolumeExport create(String address, boolean readOnly, @Nullable String secret) {
-    var file = address.replaceFirst("^nbd[^:]*://[^/]*/", "$0" + NbdExportPrefix.RECONNECT);
+    var file = address.replaceFirst("^nbd[^:]*://[^/]*/", "$0" + NbdExportName.RECONNECT);
     var drive =
         "file=%s,%sformat=%s,if=virtio,"
             .formatted(

@@ -1,5 +1,6 @@
 package io.lumeo.service.inventory;
 
+import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.storage.FileSystemInfo;
 import java.time.Instant;
 import java.util.List;
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// @param backedUpAt the time of the snapshot in its last good backup; null if it has none
 /// @param until when it expires from the trash; null if it is not trashed
 /// @param mountProblem why the mount is waiting or has failed, or null
+/// @param holders descriptions of its mounts, guests and nodes; null if it has none
 public record VolumeListRow(
     String name,
     String kind,
@@ -39,4 +41,5 @@ public record VolumeListRow(
     FileSystemInfo.MountState mountState,
     @Nullable String mountProblem,
     @Nullable Long fileSystemSizeBytes,
-    @Nullable Long fileSystemUsedBytes) {}
+    @Nullable Long fileSystemUsedBytes,
+    @OmitIfNull @Nullable List<String> holders) {}

@@ -2,6 +2,7 @@ package io.lumeo.service.inventory;
 
 import io.lumeo.agent.ExclusiveSizeCache;
 import io.lumeo.agent.ExclusiveSizeCache.Count;
+import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
@@ -423,7 +424,10 @@ public final class VolumeLister {
         fileSystem == null ? FileSystemInfo.MountState.UNMOUNTED : fileSystem.state(),
         fileSystem == null ? null : fileSystem.problem(),
         usage == null ? null : usage.sizeBytes(),
-        usage == null ? null : usage.usedBytes());
+        usage == null ? null : usage.usedBytes(),
+        volume.holders().isEmpty()
+            ? null
+            : volume.holders().stream().map(VolumeHolder::describe).toList());
   }
 
   private static String ownName(Volume volume) {

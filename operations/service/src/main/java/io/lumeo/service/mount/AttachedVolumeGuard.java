@@ -1,49 +1,34 @@
 package io.lumeo.service.mount;
 
-import io.lumeo.common.RetryWindow;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.filesystem.FileSystemSuperblock;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.service.client.ReconnectingClientMarker;
-import io.lumeo.storage.IoExceptionMapper;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
-import java.io.IOException;
-import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 
-/// Rejects the changes that would break an attachment or a file system. A storage system knows only
-/// its connected clients: none while its server is stopped, and no idle one after a restart.
-record AttachedVolumeGuard(
-    StorageSystem driver,
-    AttachmentAwareStorageSystem.Lookup attachments,
-    Optional<Path> poolDirectory) {
+/// Rejects the changes that would break an attachment of this host or a file system. Ceph records
+/// no holders, and only this host knows the mount points.
+record AttachedVolumeGuard(StorageSystem driver, AttachmentAwareStorageSystem.Lookup attachments) {
 
   /// @throws StorageSystemException.Busy if the change would break an attachment
   void check(Change change) throws StorageSystemException {
     var broken =
         switch (change) {
-          case Change.Trash _,
-              Change.Delete _,
-              Change.Purge _,
-              Change.ShrinkVolume _,
-              Change.Rename _ ->
-              attachments.find(change.subject()::equals);
-          case Change.RollBack c ->
-              attachments.find(uuid ->
-                  uuid.equals(c.volume()) || (!c.keepSnapshot() && uuid.equals(c.snapshot())));
           case Change.SetPoolOptions c when Boolean.TRUE.equals(c.readOnly()) ->
               all().stream().filter(status -> !status.attachment().source().readOnly()).toList();
           case Change.SendPoolMessage c -> deletedBy(c);
-          default -> List.<AttachmentStatus>of();
+          default ->
+              change.disruptedVolumes().isEmpty()
+                  ? List.<AttachmentStatus>of()
+                  : attachments.find(change.disruptedVolumes()::contains);
         };
     if (!broken.isEmpty()) {
       var status = broken.iterator().next();
@@ -56,16 +41,7 @@ record AttachedVolumeGuard(
   /// @return the plan, with a warning if it breaks a mount at boot
   /// @throws StorageSystemException.Refused if it cuts off the end of a file system
   Plan checkContent(Plan plan) throws StorageSystemException {
-    boolean affectsClients =
-        switch (plan.change()) {
-          case Change.RollBack _, Change.ShrinkVolume _, Change.Trash _, Change.Delete _ ->
-              !plan.isEmpty();
-          default -> false;
-        };
-    if (affectsClients && poolDirectory.isPresent()) {
-      requireNoWaitingClient(
-          new ReconnectingClientMarker(poolDirectory.get(), plan.change().subject()));
-    }
+
     return switch (plan.change()) {
       case Change.ShrinkVolume shrink when !plan.isEmpty() -> {
         requireFileSystemFits(shrink);
@@ -99,25 +75,6 @@ record AttachedVolumeGuard(
     } catch (StorageSystemException unreadable) {
       return Optional.of(
           "cannot tell whether the current key opens the snapshot: " + unreadable.getMessage());
-    }
-  }
-
-  /// The server removes the marker a moment after a client has left.
-  private static void requireNoWaitingClient(ReconnectingClientMarker marker)
-      throws StorageSystemException {
-    var retries = new RetryWindow(Duration.ofSeconds(2), Duration.ofMillis(20));
-    try {
-      while (marker.exists()) {
-        if (!retries.awaitNextAttempt()) {
-          throw new StorageSystemException.Busy(
-              "the volume had a client, such as a virtual machine, that has not reconnected since the server stopped",
-              RemedyAction.DETACH_VOLUME
-                  .of(marker.directory().toAbsolutePath().normalize() + ":" + marker.volume())
-                  .withInstruction("shut it down; if it is gone already, run '{command} --force'"));
-        }
-      }
-    } catch (IOException e) {
-      throw IoExceptionMapper.map("determine the clients of the volume", e);
     }
   }
 

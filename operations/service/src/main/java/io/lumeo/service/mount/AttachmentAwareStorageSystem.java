@@ -212,7 +212,7 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
   }
 
   private AttachedVolumeGuard guard() {
-    return new AttachedVolumeGuard(system, this::proxied, poolDirectory);
+    return new AttachedVolumeGuard(system, this::proxied);
   }
 
   private SnapshotFreezer freezer() {

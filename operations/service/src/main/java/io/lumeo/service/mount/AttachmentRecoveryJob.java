@@ -59,6 +59,7 @@ public final class AttachmentRecoveryJob implements AutoCloseable {
     try {
       DeviceAttacher.SYSTEM.recover(attachment);
       LocalAttachmentController.SYSTEM.thawIfAbandoned(attachment.id(), device);
+      DeviceAttacher.SYSTEM.announceIfLegacy(attachment);
     } catch (IOException e) {
       LOG.log(
           Level.WARNING,

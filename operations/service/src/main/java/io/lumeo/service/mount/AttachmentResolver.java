@@ -1,11 +1,9 @@
 package io.lumeo.service.mount;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.nbd.NbdContentId;
-import io.lumeo.nbd.NbdExportPrefix;
+import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.service.client.ReconnectingClientMarker;
 import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.local.PoolDirectoryLocator;
@@ -75,12 +73,10 @@ record AttachmentResolver(LocalServiceContext context) {
     boolean isReadOnly = readOnly || state.readOnly();
     VolumeSource source;
     if (gateway.isPresent()) {
-      // The prefix for reconnecting would let this attachment take over a volume that is in use.
+
       source = VolumeSource.nbd(gateway.get().socket().toString(), volume.uuid(), isReadOnly);
     } else if (directory.isPresent()) {
-      source =
-          VolumeSource.nbd(
-              serverSocket(directory.get()), NbdExportPrefix.RECONNECT + volume.uuid(), isReadOnly);
+      source = VolumeSource.nbd(serverSocket(directory.get()), volume.uuid(), isReadOnly);
     } else {
       // A dry run cannot activate the volume.
       source =
@@ -134,11 +130,17 @@ record AttachmentResolver(LocalServiceContext context) {
     }
     var state = gateway.inspect(name);
     var socket = gateway.socket().toString();
-    var uuid = NbdClient.identify(UnixDomainSocketAddress.of(socket), name).map(NbdContentId::uuid);
-    var source = VolumeSource.nbd(socket, uuid.orElse(name), readOnly || state.readOnly());
+    var uuid =
+        NbdClient.control(
+                UnixDomainSocketAddress.of(socket),
+                new NbdControlRequest(NbdControlRequest.Operation.IDENTIFY, name, null),
+                null,
+                null)
+            .uuid();
+    var source = VolumeSource.nbd(socket, uuid, readOnly || state.readOnly());
     var directory = Optional.of(gateway.directory());
     return new Target(
-        Attachment.of(uuid.orElse(socket + ":" + name), name, null, directory, purpose, source),
+        Attachment.of(uuid, name, null, directory, purpose, source),
         new StorageAddress(absoluteSystem(gateway.directory()), name),
         null,
         directory,
@@ -162,18 +164,9 @@ record AttachmentResolver(LocalServiceContext context) {
   ///
   /// @param name what was searched, for messages
   /// @param uuid of the volume, if its system had to be asked
-  /// @param directory of that system, if it has one
-  record Match(
-      String name,
-      Optional<String> uuid,
-      Optional<Path> directory,
-      Optional<AttachmentStatus> status) {
+  record Match(String name, Optional<String> uuid, Optional<AttachmentStatus> status) {
     Match(String name, Optional<AttachmentStatus> status) {
-      this(name, Optional.empty(), Optional.empty(), status);
-    }
-
-    Optional<ReconnectingClientMarker> marker() {
-      return directory.flatMap(pool -> uuid.map(id -> new ReconnectingClientMarker(pool, id)));
+      this(name, Optional.empty(), status);
     }
   }
 
@@ -216,7 +209,6 @@ record AttachmentResolver(LocalServiceContext context) {
     return new Match(
         Attachment.displayName(found.volume().storedName(), found.snapshot()),
         Optional.of(uuid),
-        directory,
         scope.stream().filter(it -> it.attachment().id().equals(uuid)).findFirst());
   }
 

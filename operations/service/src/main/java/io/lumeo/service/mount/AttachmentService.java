@@ -2,6 +2,7 @@ package io.lumeo.service.mount;
 
 import io.lumeo.block.DeviceNumber;
 import io.lumeo.block.StorageException;
+import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.filesystem.FileSystemCommands;
 import io.lumeo.filesystem.FileSystemTools;
@@ -15,10 +16,8 @@ import io.lumeo.service.local.ResolvedStorageSystem;
 import io.lumeo.service.volume.ProvisioningService;
 import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.service.volume.VolumeService;
-import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.RemoteAttachmentTags;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.IncompleteCopyValidator;
@@ -196,7 +195,11 @@ public record AttachmentService(
       } else if (Files.notExists(target)) {
         Files.createFile(target);
       }
-      FILE_SYSTEMS.bind(source, target, readOnly, options);
+      FILE_SYSTEMS.bind(
+          readOnly && !Files.isDirectory(source) ? DEVICES.createReadOnlyView(source) : source,
+          target,
+          readOnly,
+          options);
     } else if (mounted.get().readOnly() != readOnly && !isMountedReadOnly(source)) {
       throw new StorageSystemException.AlreadyExists(
           "%s is already mounted %s".formatted(target, readOnly ? "writable" : "read-only"));
@@ -230,7 +233,10 @@ public record AttachmentService(
     var problem =
         fileSystem != null && fileSystem.problem() != null
             ? fileSystem.problem()
-            : DEVICES.problem(status.attachment()).orElse(null);
+            : DEVICES
+                .problem(status.attachment())
+                .orElseGet(() ->
+                    status.attachment().source().isDetached() ? DeviceAttacher.DETACHED : null);
     var usage = fileSystem != null && problem == null ? usage(target) : null;
     return Optional.of(
         new MountStatus(
@@ -259,6 +265,7 @@ public record AttachmentService(
   /// @throws IOException if either cannot be grown
   public void grow(Volume volume) throws IOException {
     ATTACHMENTS.grow(volume.uuid(), volume.sizeBytes(), true);
+    changeReadOnlyView(volume.uuid(), "--set-capacity");
   }
 
   /// Unmounts everything at `path`, even if its device is dead.
@@ -276,7 +283,16 @@ public record AttachmentService(
   ///
   /// @throws StorageException.Busy if it is still mounted, in any mount namespace
   public void detach(String uuid) throws IOException {
+    changeReadOnlyView(uuid, "--detach");
     DEVICES.detach(uuid);
+  }
+
+  private static void changeReadOnlyView(String uuid, String option) throws IOException {
+    var device = DEVICES.device(uuid);
+    var view = device.isPresent() ? DeviceAttacher.readOnlyView(device.get()) : device;
+    if (view.isPresent()) {
+      DEVICES.tools().runChecked("mount", List.of("losetup", option, view.get().toString()));
+    }
   }
 
   /// The source of a volume, which is activated if necessary.
@@ -287,8 +303,8 @@ public record AttachmentService(
     var directory = gateway == null ? target.directory() : Optional.of(gateway);
     var own = directory.flatMap(GatewayDirectory::at);
     if (own.isPresent()) {
-      var export = VolumeSource.gatewayExport(volume.uuid(), volume.tags());
-      return VolumeSource.nbd(own.get().socket().toString(), export, readOnly);
+
+      return VolumeSource.nbd(own.get().socket().toString(), volume.uuid(), readOnly);
     }
     var address = volume.attributes().address();
     if (address == null && !volume.active() && directory.isEmpty()) {
@@ -305,10 +321,7 @@ public record AttachmentService(
     if (address.startsWith("/")) {
       return localDevice(target, address, readOnly);
     }
-    var pool = context.read(target, (_, names) -> names.inventory().pool(volume.pool()));
-    return pool.filter(it -> it.supports(StorageCapability.NODES)).isPresent()
-        ? VolumeSource.ofCluster(address, volume.uuid(), volume.tags(), readOnly)
-        : VolumeSource.of(address, volume.uuid(), readOnly);
+    return VolumeSource.of(address, volume.uuid(), readOnly);
   }
 
   /// A device of another host could have the same path as one of this host.
@@ -349,13 +362,13 @@ public record AttachmentService(
   /// A server takes a moment to notice a disconnect.
   void requireNoClient(String system, Volume volume) throws StorageSystemException, IOException {
     DEVICES.removeIfIncomplete(volume.uuid());
-    if (RemoteAttachmentTags.areOnlyReaders(RemoteAttachmentTags.valuesIn(volume.tags()))) {
-      return; // they keep it open, so only its server can tell whether it also has a writer
+    if (volume.holders().stream().anyMatch(it -> it.access() != VolumeHolder.Access.BLOCKED)) {
+      return; // its server decides
     }
     var retries = new RetryWindow(Duration.ofSeconds(3), Duration.ofMillis(200));
     while (context.read(system, (storage, _) -> storage.isInUse(volume.uuid()))) {
       if (!retries.awaitNextAttempt()) {
-        RemoteAttachmentTags.checkNone(volume.name(), volume.tags());
+
         throw new StorageSystemException.Busy(
             "volume '%s' is in use by another client or host; disconnect that first"
                 .formatted(volume.name()));
@@ -390,7 +403,11 @@ public record AttachmentService(
     boolean matches =
         table.of(device.get()).contains(mount.get())
             || (mount.get().type().endsWith("tmpfs")
-                && DeviceNumber.at(path).equals(DeviceNumber.at(device.get())));
+                && (DeviceNumber.at(path).equals(DeviceNumber.at(device.get()))
+                    || DeviceNumber.at(path)
+                        .equals(
+                            DeviceNumber.at(
+                                DeviceAttacher.readOnlyView(device.get()).orElse(device.get())))));
     return matches ? mount : Optional.empty();
   }
 

@@ -53,6 +53,7 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
   static final DeviceAttacher SYSTEM =
       new DeviceAttacher(Path.of("/run/lumeo-attachments"), new ExternalToolRunner());
 
+  static final String DETACHED = "it was detached by force; unmount it on this host";
   static final String PROXY_EXITED = "its qemu-storage-daemon has exited";
 
   private static final Logger LOG = System.getLogger(DeviceAttacher.class.getName());
@@ -96,8 +97,12 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
       var device = deviceOf(directory);
       if (device.isPresent() && resume(directory, device.get())) {
         var attached = record(directory).source();
-        if (!attached.address().equals(wanted.source().address())
-            || attached.readOnly() != wanted.source().readOnly()) {
+        if (attached.isDetached()) {
+          throw new StorageException.Busy(
+              "'%s' is still attached as %s, but %s"
+                  .formatted(wanted.displayName(), device.get(), DETACHED));
+        }
+        if (!attached.isSameAs(wanted.source())) {
           throw new StorageException.Busy(
               "%s is already attached as %s, %s; unmount it first"
                   .formatted(
@@ -207,6 +212,17 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
     }
   }
 
+  /// Makes an idle mount by 0.2.0 reconnect, because a new server records it only then.
+  void announceIfLegacy(Attachment attachment) throws IOException {
+    var source = attachment.source();
+    if (source.claim() != null
+        && source.generation() != null
+        && !attachment.isRemote()
+        && source.serverProblem().isEmpty()) {
+      var _ = completesRead(attachment);
+    }
+  }
+
   boolean hasLostProxy(Attachment attachment) throws IOException {
     return !attachment.isDirect() && !proxy(directory(attachment.id())).isRunning();
   }
@@ -214,6 +230,21 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
   /// The lock file of [FrozenFileSystem].
   Path freezeLock(String id) {
     return directory(id).resolve("freeze");
+  }
+
+  /// A read-only loop device on an attached device, until that is detached. A read-only bind mount
+  /// does not protect a device.
+  Path createReadOnlyView(Path device) throws IOException {
+    var existing = readOnlyView(device);
+    return existing.isPresent()
+        ? existing.get()
+        : Path.of(
+            tools.runChecked(
+                MOUNT, List.of("losetup", "--find", "--show", "--read-only", device.toString())));
+  }
+
+  static Optional<Path> readOnlyView(Path device) throws IOException {
+    return Optional.ofNullable(devicesByBackend().get(device.toString()));
   }
 
   /// Makes the device of a volume that has grown show its new size.
@@ -540,7 +571,8 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
         directory, kernel, source.readOnly(), attachment.purpose() == Attachment.Purpose.DEVICE);
   }
 
-  /// Sets the modes regardless of the umask: an unprivileged server must see the record.
+  /// Records an attachment here and at its server. Sets the modes regardless of the umask: an
+  /// unprivileged server must see the record.
   private void save(Path directory, Attachment attachment) throws IOException {
     Files.setPosixFilePermissions(
         Files.createDirectories(root), PosixFilePermissions.fromString("rwxr-xr-x"));
@@ -548,6 +580,7 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
         directory,
         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     writeRecord(directory, attachment);
+    attachment.source().acquire(directory, attachment.owner());
   }
 
   private static void writeRecord(Path directory, Attachment attachment) throws IOException {

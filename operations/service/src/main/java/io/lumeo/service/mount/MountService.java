@@ -2,6 +2,7 @@ package io.lumeo.service.mount;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
+import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.filesystem.FileSystemTools;
 import io.lumeo.filesystem.FileSystemType;
@@ -12,11 +13,10 @@ import io.lumeo.service.client.PoolServerClient;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.mount.AttachmentResolver.Target;
+import io.lumeo.service.volume.HolderService;
 import io.lumeo.service.volume.VolumeLookup;
-import io.lumeo.service.volume.VolumeService;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.naming.RemoteAttachmentTags;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -209,7 +209,7 @@ public record MountService(
   ///
   /// @param what an address, a mount point or a device
   /// @param force whether to discard cached writes if the volume's server is not running, or to
-  ///   forget a client that has not reconnected
+  ///   take it from a guest or another machine
   /// @param persistent whether to remove its line from fstab, even if it is not mounted
   /// @throws StorageSystemException if the address cannot be resolved
   /// @throws IOException if the caller is not root, or the volume is busy or not attached
@@ -219,16 +219,8 @@ public record MountService(
     var status = match.status().orElse(null);
     var entry = persistent ? fstabEntry(what, match).orElse(null) : null;
     if (status == null && entry == null) {
-      if (match.uuid().isPresent()
-          && releaseRemoteAttachments(StorageAddress.parse(what), null, force)) {
-        return new MountView(match.name(), null, null, false, null, false);
-      }
-      var marker = match.marker().orElse(null);
-      if (force && marker != null && marker.exists()) {
-        if (!context.dryRun()) {
-          marker.remove();
-        }
-        return new MountView(match.name(), null, null, false, null, false);
+      if (match.uuid().isPresent() && !holdersOf(what).active().isEmpty()) {
+        return detachClient(what, null, force);
       }
       throw new StorageException.NotFound(
           "'%s' is not mounted or attached by Lumeo".formatted(HumanFormat.sanitize(match.name())));
@@ -251,17 +243,20 @@ public record MountService(
             Objects.requireNonNull(entry).source(), null, entry.target(), false, null, false);
   }
 
-  /// Takes a volume from one other machine, and leaves any attachment on this host.
+  /// Takes a volume from one holder, without unmounting anything.
   ///
-  /// @param client `CLIENT` or `CLIENT@HOST`
-  /// @throws StorageSystemException unless `force` is set and exactly one machine matches
-  /// @throws IOException if the configuration or the audit log is inaccessible
-  public MountView detachClient(String volume, String client, boolean force)
+  /// @param client as for [HolderService#detach]
+  /// @throws StorageSystemException unless exactly one holder matches
+  /// @throws IOException unless `force` is set, or if the audit log is inaccessible
+  public MountView detachClient(String volume, @Nullable String client, boolean force)
       throws StorageSystemException, IOException {
-    if (!releaseRemoteAttachments(StorageAddress.parse(volume), client, force)) {
-      throw new StorageSystemException.NotFound(
-          "'%s' is not attached by %s; its tags list the attachments"
-              .formatted(volume, HumanFormat.sanitize(client)));
+    if (!force) {
+      holdersOf(volume).requireUnused(volume);
+    }
+    var result =
+        new HolderService(context).detach(VolumeLookup.any(StorageAddress.parse(volume)), client);
+    if (!context.dryRun()) {
+      context.warn(String.valueOf(result.summary()));
     }
     return new MountView(volume, null, null, false, null, false);
   }
@@ -294,23 +289,12 @@ public record MountService(
         RemoteVolume.parse(address.path(), credentials, takeOver), purpose, readOnly);
   }
 
-  /// Returns false unless other machines have attached the volume.
-  private boolean releaseRemoteAttachments(
-      StorageAddress address, @Nullable String client, boolean force)
-      throws StorageSystemException, IOException {
-    var lookup = VolumeLookup.any(address);
-    var volume = context.read(address.system(), (_, names) -> lookup.resolve(names));
-    if (!force) {
-      RemoteAttachmentTags.checkNone(volume.name(), volume.tags());
-    }
-    var owners =
-        RemoteAttachmentTags.ownersIn(
-            RemoteAttachmentTags.select(volume.name(), volume.tags(), client));
-    if (!owners.isEmpty() && !context.dryRun()) {
-      new VolumeService(context).detachRemote(lookup, client);
-      context.warn("I/O now fails on " + String.join(", ", owners));
-    }
-    return !owners.isEmpty();
+  private VolumeHolders holdersOf(String volume) throws StorageSystemException, IOException {
+    var address = StorageAddress.parse(volume);
+    return new VolumeHolders(
+        0,
+        context.read(
+            address.system(), (_, names) -> names.volumeOrSnapshot(address.path()).holders()));
   }
 
   private static Optional<FstabFile.Entry> fstabEntry(String what, AttachmentResolver.Match match)

@@ -3,28 +3,26 @@ package io.lumeo.service.mount;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.holder.VolumeHolder;
+import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.nbd.NbdAttachmentId;
-import io.lumeo.nbd.NbdContentId;
-import io.lumeo.nbd.NbdExportPrefix;
+import io.lumeo.nbd.NbdControlRequest;
+import io.lumeo.nbd.NbdExportName;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.nbd.client.NbdRefusalException;
 import io.lumeo.nbd.server.NbdServer;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.regex.Pattern;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -35,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 /// @param credentials the absolute path of an [NbdCredentialsReader] directory
 /// @param takeOver whether attaching it displaces another writer
 /// @param sizeBytes its size when it was looked up
-/// @param generation that of its [NbdContentId] at that time
+/// @param generation only in the record of a mount by 0.2.0
 public record RemoteVolume(
     String host,
     int port,
@@ -43,17 +41,14 @@ public record RemoteVolume(
     String credentials,
     boolean takeOver,
     long sizeBytes,
-    long generation) {
+    @OmitIfNull @Nullable Long generation) {
   private static final String SCHEME = "nbds://";
   private static final Pattern ADDRESS =
       Pattern.compile(SCHEME + "(?:\\[([\\w:.%]+)]|([\\w.-]+))(?::(\\d{1,5}))?/([\\w.+@-]+)");
   private static final int MAX_PORT = 65_535;
 
-  /// That of the server's handshake.
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
-
-  private interface ClientCall<T> {
-    T apply(NbdClient client) throws IOException;
+  private interface ServerCall<T> {
+    T apply(SocketAddress address, SSLContext tls) throws IOException;
   }
 
   /// Whether the text has the scheme `nbds`.
@@ -81,7 +76,7 @@ public record RemoteVolume(
         credentials.toAbsolutePath().normalize().toString(),
         takeOver,
         0,
-        0);
+        null);
   }
 
   String address() {
@@ -90,21 +85,22 @@ public record RemoteVolume(
 
   /// The same volume by its UUID, with its current size.
   RemoteVolume resolve() throws IOException {
-    return call(
-        NbdExportPrefix.IDENTIFY,
-        client ->
-            new RemoteVolume(
-                host,
-                port,
-                contentId(client).uuid(),
-                credentials,
-                takeOver,
-                client.sizeBytes(),
-                contentId(client).generation()));
+    var reply = control(NbdControlRequest.Operation.IDENTIFY, null);
+    return new RemoteVolume(
+        host, port, reply.uuid(), credentials, takeOver, reply.sizeBytes(), null);
   }
 
+  /// Only a reconnecting client can open a volume that another gateway serves.
   GatewayDirectory.ExportState inspect() throws IOException {
-    return call("", GatewayDirectory.ExportState::of);
+    return call(
+        (address, tls) -> {
+          try (var client =
+              NbdClient.connect(
+                  address, NbdExportName.SHARED + NbdExportName.RECONNECT + export, tls)) {
+            return GatewayDirectory.ExportState.of(client);
+          }
+        },
+        StorageException.Failed::new);
   }
 
   /// The ID of its [Attachment]. It is not the UUID, with which a server could name a volume of
@@ -116,29 +112,29 @@ public record RemoteVolume(
             + export);
   }
 
-  /// Records a new attachment at the server.
-  ///
-  /// @return its ID; null for a read-only one that the server cannot record
-  /// @throws StorageException.Busy if the volume has another writer
-  @Nullable String attach(boolean writable) throws IOException {
-    var machine = Path.of("/etc/machine-id");
-    var id =
-        new NbdAttachmentId(
-                UUID.randomUUID().toString(),
-                hash(SCHEME + (Files.exists(machine) ? Files.readString(machine) : "")),
-                writable,
-                NbdAttachmentId.sanitize(
-                    Files.readAllLines(Path.of("/proc/sys/kernel/hostname")).getFirst()))
-            .toString();
-    var prefix = (takeOver ? NbdExportPrefix.TAKE_OVER : NbdExportPrefix.ATTACH) + id + "/";
-    return call(prefix, NbdClient::description, StorageException.Busy::new).isEmpty() ? null : id;
+  /// A query may be refused temporarily, as by a gateway whose cluster is starting.
+  NbdControlRequest.ControlReply control(
+      NbdControlRequest.Operation operation, @Nullable VolumeHolder holder) throws IOException {
+    return call(
+        (address, tls) ->
+            NbdClient.control(address, new NbdControlRequest(operation, export, holder), tls, null),
+        switch (operation) {
+          case ATTACH, TAKE_OVER ->
+              reason ->
+                  new StorageException.Busy(
+                      reason
+                          + (takeOver
+                              ? ""
+                              : " (--take-over displaces a writer whose machine is down)"));
+          case RELEASE -> StorageException.Denied::new;
+          case IDENTIFY, CHECK, REFRESH -> StorageException.Failed::new;
+        });
   }
 
-  /// Removes the record of [#attach], if it still exists.
-  ///
-  /// @throws StorageException.Denied if the server refuses
-  void detach(String id) throws IOException {
-    call(NbdExportPrefix.DETACH + id + "/", NbdClient::description, StorageException.Denied::new);
+  /// Identifies this machine across reboots, without revealing its machine ID.
+  static String machine() throws IOException {
+    var file = Path.of("/etc/machine-id");
+    return hash(SCHEME + (Files.exists(file) ? Files.readString(file) : ""));
   }
 
   /// The reason why a new connection fails, if it does.
@@ -164,20 +160,7 @@ public record RemoteVolume(
     return (host.contains(":") ? "[" + host + "]" : host) + ":" + port;
   }
 
-  private NbdContentId contentId(NbdClient client) throws StorageException {
-    return NbdContentId.parse(client.description())
-        .orElseThrow(() ->
-            new StorageException.Unsupported(
-                "%s does not identify its volumes; serve them with a current version of Lumeo"
-                    .formatted(server())));
-  }
-
-  /// A refusal may be temporary, as that of a gateway whose cluster is starting.
-  private <T> T call(String prefix, ClientCall<T> call) throws IOException {
-    return call(prefix, call, StorageException.Failed::new);
-  }
-
-  private <T> T call(String prefix, ClientCall<T> call, Function<String, StorageException> refusal)
+  private <T> T call(ServerCall<T> call, Function<String, StorageException> refusal)
       throws IOException {
     var reader = new NbdCredentialsReader(Path.of(credentials));
     var tls = reader.context();
@@ -185,40 +168,18 @@ public record RemoteVolume(
     if (address.isUnresolved()) {
       throw unreachable("the host name is unknown");
     }
-    // Only a reconnecting client can open a volume that another gateway serves.
-    var name =
-        prefix
-            + (prefix.equals(NbdExportPrefix.IDENTIFY)
-                ? ""
-                : NbdExportPrefix.GENERATION + generation + "/")
-            + NbdExportPrefix.RECONNECT
-            + export;
-    var task =
-        new FutureTask<>(() -> {
-          try (var client = NbdClient.connect(address, name, tls)) {
-            return call.apply(client);
-          }
-        });
-    Thread.ofPlatform().daemon().start(task);
     try {
-      return task.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-    } catch (ExecutionException e) {
-      throw switch (Objects.requireNonNull(e.getCause())) {
+      return VolumeSource.withTimeout(() -> call.apply(address, tls));
+    } catch (IOException e) {
+      throw switch (e) {
         case SSLException failure -> reader.explain(server(), failure);
-        case StorageException.Unsupported failure -> failure;
+        case StorageException.Unsupported _, InterruptedIOException _ -> e;
         case NbdRefusalException failure ->
             refusal.apply("%s refuses: %s".formatted(server(), printable(failure.reason())));
-        case StorageException.NotFound failure ->
-            new StorageException.NotFound(printable(failure.getMessage()));
-        case Throwable failure -> unreachable(printable(failure.getMessage()));
+        case StorageException.NotFound _ ->
+            new StorageException.NotFound(printable(e.getMessage()));
+        default -> unreachable(printable(e.getMessage()));
       };
-    } catch (TimeoutException _) {
-      throw unreachable("no answer within %d s".formatted(TIMEOUT.toSeconds()));
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted");
-    } finally {
-      task.cancel(true); // closes the socket
     }
   }
 

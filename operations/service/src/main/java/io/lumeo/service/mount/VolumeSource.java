@@ -3,14 +3,20 @@ package io.lumeo.service.mount;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.holder.HolderLifetime;
+import io.lumeo.block.holder.LegacyHolderTags;
+import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.UnixSockets;
 import io.lumeo.common.json.Json;
 import io.lumeo.filesystem.SysfsBlockDevice;
-import io.lumeo.nbd.NbdExportPrefix;
+import io.lumeo.nbd.NbdControlRequest;
+import io.lumeo.nbd.NbdControlRequest.Operation;
+import io.lumeo.nbd.NbdExportName;
 import io.lumeo.nbd.client.NbdClient;
+import io.lumeo.nbd.client.NbdRefusalException;
 import io.lumeo.storage.naming.RbdAddress;
-import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.URLDecoder;
@@ -18,14 +24,19 @@ import java.net.URLEncoder;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -33,10 +44,9 @@ import org.jspecify.annotations.Nullable;
 /// The origin of an attached device's data.
 ///
 /// @param address a block device, an NBD URI, or an [RbdAddress]
-/// @param generation that of the volume's [NbdContentId] when it was attached, or the sequence
-///   number of a block device; null if unknown
-/// @param claim the ID under which the NBD server keeps other writers out, or records a remote
-///   attachment; null if it does neither
+/// @param generation the sequence number of a block device. An NBD export has one only if 0.2.0 has
+///   attached it
+/// @param claim the ID of its [VolumeHolder] at an NBD server; or null
 /// @param remote null unless the volume is reached over TLS
 public record VolumeSource(
     String address,
@@ -44,6 +54,9 @@ public record VolumeSource(
     @Nullable Long generation,
     @Nullable String claim,
     @Nullable RemoteVolume remote) {
+  /// That of the server's handshake.
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
   private static final String TLS_OBJECT = "tls";
   private static final Pattern UNIX = Pattern.compile("nbd\\+unix:///([^?]*)\\?socket=(.+)");
   private static final Pattern TCP = Pattern.compile("nbd://\\[?([^/\\]]+)]?:(\\d+)/(.*)");
@@ -65,69 +78,123 @@ public record VolumeSource(
   /// A volume at its own address. An NBD export is opened by UUID, so that a reconnection cannot
   /// reach another volume that has taken its name.
   static VolumeSource of(String address, String uuid, boolean readOnly) {
-    return withExport(address, NbdExportPrefix.RECONNECT + uuid, readOnly);
-  }
-
-  /// A cluster's volume at its own address.
-  static VolumeSource ofCluster(
-      String address, String uuid, Collection<String> tags, boolean readOnly) {
-    return withExport(address, URLEncoder.encode(gatewayExport(uuid, tags), UTF_8), readOnly);
-  }
-
-  /// The name of a volume's current attachment at a gateway. With [NbdExportPrefix#RECONNECT], the
-  /// client could take over a volume that another host has mounted.
-  static String gatewayExport(String uuid, Collection<String> tags) {
-    return uuid
-        + VolumeTags.attachmentIn(tags).map(id -> VolumeTags.ATTACHMENT_SEPARATOR + id).orElse("");
-  }
-
-  private static VolumeSource withExport(String address, String export, boolean readOnly) {
     return new VolumeSource(
-        address.replaceFirst("^(nbd[^:]*://[^/]*/)[^?]*", "$1" + Matcher.quoteReplacement(export)),
+        address.replaceFirst("^(nbd[^:]*://[^/]*/)[^?]*", "$1" + Matcher.quoteReplacement(uuid)),
         readOnly);
   }
 
-  /// Returns this source for the volume's current content only: after a rollback, its I/O fails. A
-  /// remote one is recorded at its server until [#release].
+  /// Returns this source for one attachment only: with a new holder ID, or the current block
+  /// device.
   VolumeSource pinned() throws IOException {
-    if (isDevice()) {
-      return new VolumeSource(address, readOnly, deviceSequence(), null, null);
-    }
-    if (remote != null) {
-      return new VolumeSource(
-          address, readOnly, remote.generation(), remote.attach(!readOnly), remote);
-    }
-    var export = export().orElse(null);
-    var id = readOnly ? null : UUID.randomUUID().toString();
-    try {
-      return export == null
-          ? this
-          : NbdClient.identify(export.server(), export.name())
-              .map(content -> new VolumeSource(address, readOnly, content.generation(), id, null))
-              .orElse(this);
-    } catch (IOException e) {
-      throw new StorageException.Failed("cannot attach %s: %s".formatted(address, e.getMessage()));
+    return new VolumeSource(
+        address,
+        readOnly,
+        isDevice() ? deviceSequence() : null,
+        address.startsWith("nbd") ? UUID.randomUUID().toString() : null,
+        remote);
+  }
+
+  /// Records the holder at its NBD server. No other server knows its ID, so a connection that is
+  /// redirected to another one gets no data.
+  ///
+  /// @param directory exists as long as the attachment
+  /// @param owner the user who must be serving a Unix socket; null for any
+  /// @throws StorageException.Busy if the volume has another writer
+  void acquire(Path directory, @Nullable String owner) throws IOException {
+    if (claim != null) {
+      var _ =
+          control(
+              remote != null && remote.takeOver() ? Operation.TAKE_OVER : Operation.ATTACH,
+              holder(remote == null ? HolderLifetime.ofDirectory(directory) : null),
+              owner);
     }
   }
 
-  /// Tells a remote server that the attachment has ended. Idempotent.
+  /// Tells the server that the attachment has ended. One on this host also notices that by itself.
+  /// Idempotent.
   void release() throws IOException {
-    if (remote != null && claim != null) {
-      remote.detach(claim);
+    if (hasHolder() && (remote != null || serverProblem().isEmpty())) {
+      var _ = control(Operation.RELEASE, holder(null), null);
     }
   }
 
-  /// Whether its server, on this host, has one of these addresses.
-  boolean isServedBy(List<SocketAddress> addresses) throws IOException {
-    var socket = socket().filter(Files::exists);
-    for (var other : addresses) {
-      if (socket.isPresent()
-          && other instanceof UnixDomainSocketAddress unix
-          && Files.isSameFile(socket.get(), unix.getPath())) {
-        return true;
+  /// Whether its server says that it was detached by force, so that all its I/O fails.
+  boolean isDetached() {
+    try {
+      if (hasHolder()) {
+        var _ = control(Operation.CHECK, holder(null), null);
       }
+      return false;
+    } catch (IOException e) {
+      return e instanceof StorageException.NotFound;
     }
-    return export().filter(it -> addresses.contains(it.server())).isPresent();
+  }
+
+  private boolean hasHolder() {
+    return claim != null && (generation == null || remote != null);
+  }
+
+  private VolumeHolder holder(@Nullable HolderLifetime lifetime) throws IOException {
+    var id = Objects.requireNonNull(claim);
+    return LegacyHolderTags.parse(id)
+        .orElse(
+            new VolumeHolder(
+                id,
+                VolumeHolder.Kind.ATTACHMENT,
+                readOnly ? VolumeHolder.Access.READER : VolumeHolder.Access.WRITER,
+                "",
+                VolumeHolder.hostName(),
+                RemoteVolume.machine(),
+                "",
+                lifetime));
+  }
+
+  private NbdControlRequest.ControlReply control(
+      Operation operation, @Nullable VolumeHolder holder, @Nullable String owner)
+      throws IOException {
+    if (remote != null) {
+      return remote.control(operation, holder);
+    }
+    var export = export().orElseThrow(this::unsupported);
+    try {
+      return withTimeout(() ->
+          NbdClient.control(
+              export.server(),
+              new NbdControlRequest(operation, export.name(), holder),
+              null,
+              owner));
+    } catch (NbdRefusalException e) {
+      throw new StorageException.Busy(RemoteVolume.printable(e.reason()));
+    } catch (StorageException | InterruptedIOException e) {
+      throw e;
+    } catch (IOException e) {
+      throw new StorageException.Failed(
+          "cannot reach %s: %s; check its server".formatted(address, e.getMessage()));
+    }
+  }
+
+  /// Makes a call to a server that may never answer.
+  static <T> T withTimeout(Callable<T> call) throws IOException {
+    var task = new FutureTask<>(call);
+    Thread.ofPlatform().daemon().start(task);
+    try {
+      return task.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof IOException failure ? failure : new IOException(e);
+    } catch (TimeoutException e) {
+      throw new IOException("no answer within %d s".formatted(TIMEOUT.toSeconds()), e);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted");
+    } finally {
+      task.cancel(true); // closes the socket
+    }
+  }
+
+  /// Whether both name the same volume at the same server, in the same mode.
+  boolean isSameAs(VolumeSource other) {
+    return readOnly == other.readOnly
+        && (export().isPresent() ? export().equals(other.export()) : address.equals(other.address));
   }
 
   /// The arguments for QEMU that [#blockdev] refers to.
@@ -162,13 +229,8 @@ public record VolumeSource(
 
   /// Whether a new connection would get this size. A gateway learns it with its next heartbeat.
   boolean hasGrownTo(long sizeBytes) throws IOException {
-    var export = export().orElse(null);
-    if (export == null || socket().isEmpty()) {
-      return true; // the root helper has no network access
-    }
-    try (var client = NbdClient.connect(export.server(), export.name())) {
-      return client.sizeBytes() >= sizeBytes;
-    }
+    // The root helper has no network access.
+    return socket().isEmpty() || control(Operation.IDENTIFY, null, null).sizeBytes() >= sizeBytes;
   }
 
   /// @param name without a prefix
@@ -190,8 +252,7 @@ public record VolumeSource(
   }
 
   private static String withoutPrefix(String encoded) {
-    var name = URLDecoder.decode(encoded, UTF_8);
-    return name.substring(name.lastIndexOf('/') + 1);
+    return NbdExportName.parse(URLDecoder.decode(encoded, UTF_8)).volume();
   }
 
   /// The reason why I/O waits for its server, if that is on this host or is asked over TLS.
@@ -233,7 +294,7 @@ public record VolumeSource(
               String.valueOf(remote.port()),
               "keep-alive",
               true);
-      options.putAll(nbdOptions(server, NbdExportPrefix.RECONNECT + remote.export(), trimZeroes));
+      options.putAll(nbdOptions(server, NbdExportName.RECONNECT + remote.export(), trimZeroes));
       options.put("tls-creds", TLS_OBJECT);
     } else if (unix.matches()) {
       options.putAll(
@@ -249,14 +310,12 @@ public record VolumeSource(
     return options;
   }
 
-  /// As [#blockdev], for a connection beside the one that holds the claim. With the claim, its
-  /// first write would fence that one.
+  /// As [#blockdev], for a second connection whose first write must not fence the first.
   Map<String, Object> companionBlockdev(String node) throws StorageException {
     var options =
-        new VolumeSource(address, readOnly, generation, null, remote).blockdev(node, false);
-    if (claim != null) {
-      options.computeIfPresent("export", (_, name) -> NbdExportPrefix.SHARED + name);
-    }
+        new VolumeSource(address, readOnly, generation, generation == null ? claim : null, remote)
+            .blockdev(node, false);
+    options.computeIfPresent("export", (_, name) -> NbdExportName.SHARED + name);
     return options;
   }
 
@@ -274,19 +333,35 @@ public record VolumeSource(
   }
 
   private Map<String, Object> nbdOptions(Map<String, ?> server, String export, boolean trimZeroes) {
-    var claimPrefix = remote == null ? NbdExportPrefix.EXCLUSIVE : NbdExportPrefix.ATTACHED;
+    var name =
+        generation == null
+            ? new NbdExportName(
+                    false,
+                    trimZeroes && !readOnly,
+                    true,
+                    withoutPrefix(export),
+                    Objects.requireNonNullElse(claim, ""))
+                .toString()
+            : legacyExportName(export, trimZeroes && !readOnly);
     return Map.of(
         "driver",
         "nbd",
         "server",
         server,
         "export",
-        (claim == null ? "" : claimPrefix + claim + "/")
-            + (trimZeroes && !readOnly ? NbdExportPrefix.TRIM_ZEROES : "")
-            + (generation == null ? "" : NbdExportPrefix.GENERATION + generation + "/")
-            + URLDecoder.decode(export, UTF_8),
+        name,
         "reconnect-delay",
         VolumeProxy.RECONNECT_SECONDS);
+  }
+
+  /// The name with which 0.2.0 has attached it.
+  private String legacyExportName(String export, boolean trimZeroes) {
+    return (claim == null ? "" : (remote == null ? "exclusive/" : "attached/") + claim + "/")
+        + (trimZeroes ? "trim-zeroes/" : "")
+        + "generation/"
+        + generation
+        + "/"
+        + URLDecoder.decode(export, UTF_8);
   }
 
   private static Map<String, Object> rbdOptions(RbdAddress rbd) {

@@ -5,7 +5,6 @@ import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.copies.objects.RateLimiter;
-import io.lumeo.service.client.ReconnectingClientMarker;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.config.PoolConfigFiles;
 import io.lumeo.storage.StorageSystemException;
@@ -142,7 +141,7 @@ public final class PoolDirectoryMove implements Closeable {
   ///
   /// @throws IOException if the pool stays where it was
   public void commit() throws IOException {
-    ReconnectingClientMarker.move(record.source(), target());
+
     pool.commit();
   }
 
@@ -208,8 +207,7 @@ public final class PoolDirectoryMove implements Closeable {
             directory.resolve(LOST_AND_FOUND));
     var files = new ArrayList<Path>();
     for (var entry : entries(directory)) {
-      if (!skipped.contains(entry)
-          && !ReconnectingClientMarker.isMarker(String.valueOf(entry.getFileName()))) {
+      if (!skipped.contains(entry)) {
         collect(entry, Files.getAttribute(directory, "unix:dev"), files);
       }
     }
@@ -286,11 +284,7 @@ public final class PoolDirectoryMove implements Closeable {
         Files.delete(file);
       }
     }
-    for (var entry : entries(target())) {
-      if (ReconnectingClientMarker.isMarker(String.valueOf(entry.getFileName()))) {
-        Files.delete(entry);
-      }
-    }
+
     for (var file : PoolMove.filesOf(record)) {
       Files.deleteIfExists(file);
     }

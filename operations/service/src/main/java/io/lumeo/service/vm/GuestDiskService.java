@@ -5,7 +5,8 @@ import io.lumeo.agent.libvirt.LibvirtDomain;
 import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.nbd.NbdExportPrefix;
+import io.lumeo.nbd.NbdControlRequest;
+import io.lumeo.nbd.NbdExportName;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.SizeChange;
@@ -19,9 +20,11 @@ import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
+import java.net.URI;
 import java.net.UnixDomainSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// Grows the disks of running libvirt domains.
@@ -36,7 +39,7 @@ public record GuestDiskService(LocalServiceContext context) {
   /// Grows a volume, and the disk that a domain has on it. The file system is left to the guest.
   ///
   /// @param size null to only give the domain the volume's current size
-  /// @param uri the libvirt connection; NBD disks need a domain on this machine
+  /// @param uri the libvirt connection; a disk on a Unix socket needs a domain on this machine
   /// @throws StorageSystemException.PartiallyApplied if only the volume has grown
   /// @throws StorageSystemException if the domain has no such disk, or the change is rejected
   /// @throws IOException if the configuration or the audit log is inaccessible
@@ -85,13 +88,27 @@ public record GuestDiskService(LocalServiceContext context) {
     }
     var disk = disks.getFirst();
     if (disk.protocol().equals("nbd")
-        && (disk.socket().isEmpty() || !disk.source().startsWith(NbdExportPrefix.RECONNECT))) {
+        && (serverSocket(disk, volume).isEmpty()
+            || !disk.source().startsWith(NbdExportName.RECONNECT))) {
       throw new StorageSystemException.Unsupported(
-          ("disk %s of domain %s cannot grow while it runs; define it on a Unix socket, with the"
+          ("disk %s of domain %s cannot grow while it runs; define it on a Unix socket or a pool, with the"
                   + " name '%s%s'")
-              .formatted(disk.target(), domain.name(), NbdExportPrefix.RECONNECT, volume.name()));
+              .formatted(disk.target(), domain.name(), NbdExportName.RECONNECT, volume.name()));
     }
     return disk;
+  }
+
+  /// The local socket of the server that a disk is connected to. That of a remote guest's gateway
+  /// is unknown.
+  private static Optional<String> serverSocket(DomainDisk disk, Volume volume) {
+    if (!disk.socket().isEmpty()) {
+      return Optional.of(disk.socket());
+    }
+    return Optional.ofNullable(volume.attributes().address())
+        .filter(address ->
+            address.startsWith("nbd+unix:")
+                && volume.holders().stream().allMatch(it -> it.gateway().isEmpty()))
+        .map(address -> URI.create(address).getQuery().substring("socket=".length()));
   }
 
   private static void resize(LibvirtDomain domain, DomainDisk disk, Volume volume)
@@ -120,7 +137,7 @@ public record GuestDiskService(LocalServiceContext context) {
   /// The connection stays open meanwhile, so that a gateway keeps the volume's lease.
   private static void reconnectAndResize(LibvirtDomain domain, DomainDisk disk, Volume volume)
       throws StorageSystemException, IOException {
-    var socket = UnixDomainSocketAddress.of(disk.socket());
+    var socket = UnixDomainSocketAddress.of(serverSocket(disk, volume).orElseThrow());
     try (var _ = refresh(socket, volume.name(), volume.sizeBytes())) {
       for (int attempt = 1; ; attempt++) {
         try {
@@ -146,9 +163,16 @@ public record GuestDiskService(LocalServiceContext context) {
       throws StorageSystemException, IOException {
     var retries = new RetryWindow(Duration.ofSeconds(30), Duration.ofMillis(200));
     do {
-      try (var probe = NbdClient.connect(socket, export)) {
+      try (var probe =
+          NbdClient.connect(socket, NbdExportName.SHARED + NbdExportName.RECONNECT + export)) {
         if (probe.sizeBytes() >= sizeBytes) {
-          return NbdClient.connect(socket, NbdExportPrefix.REFRESH + export);
+          var _ =
+              NbdClient.control(
+                  socket,
+                  new NbdControlRequest(NbdControlRequest.Operation.REFRESH, export, null),
+                  null,
+                  null);
+          return NbdClient.connect(socket, NbdExportName.SHARED + NbdExportName.RECONNECT + export);
         }
       }
     } while (retries.awaitNextAttempt());

@@ -1,6 +1,7 @@
 package io.lumeo.service.vm;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.ServiceContext;
@@ -9,7 +10,6 @@ import io.lumeo.service.change.ChangeSet;
 import io.lumeo.service.cluster.RemoteAccessPoint;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.RemoteAttachmentTags;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeGrant;
 import io.lumeo.storage.plan.Change;
@@ -22,6 +22,7 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.UserPrincipalNotFoundException;
 import java.util.List;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /// Lists and revokes the [grants][VolumeGrant] of a volume, and grants it to local users and
 /// groups. [ClientGrantService] grants it to other machines.
@@ -114,7 +115,7 @@ public record VolumeAccessService(ServiceContext context) {
                     .formatted(volume.name(), grantee));
           }
           int kept = granted.size() - revoked.size();
-          return ChangeSet.of(revoked.stream().map(it -> revocation(it, grantee)).toList())
+          return ChangeSet.of(revoked.stream().flatMap(it -> revocation(it, grantee)).toList())
               .withSummary(
                   "%s can no longer use %s, and is disconnected%s"
                       .formatted(
@@ -133,12 +134,22 @@ public record VolumeAccessService(ServiceContext context) {
     return new Change.SetTags(volume.uuid(), added, removed);
   }
 
-  private static Change revocation(Volume volume, Grantee grantee) {
+  private static Stream<Change> revocation(Volume volume, Grantee grantee) {
     var removed = new TreeSet<>(held(volume, grantee).stream().map(VolumeGrant::tag).toList());
-    if (grantee.kind() == VolumeGrant.GranteeKind.CLIENT) {
-      removed.addAll(RemoteAttachmentTags.ofClient(grantee.name(), volume.tags()));
-    }
-    return new Change.SetTags(volume.uuid(), new TreeSet<>(), removed);
+    var revoke = new Change.SetTags(volume.uuid(), new TreeSet<>(), removed);
+    var holders =
+        volume.holders().stream()
+            .filter(it ->
+                it.access() != VolumeHolder.Access.BLOCKED
+                    && it.kind() != VolumeHolder.Kind.NODE
+                    && it.lifetime() == null
+                    && it.client().equals(VolumeHolder.sanitize(grantee.name())))
+            .map(VolumeHolder::id)
+            .toList();
+    return grantee.kind() != VolumeGrant.GranteeKind.CLIENT || holders.isEmpty()
+        ? Stream.of(revoke)
+        : Stream.of(
+            revoke, new Change.UpdateHolders(volume.uuid(), Change.HolderAction.DETACH, holders));
   }
 
   private static List<VolumeGrant> held(Volume volume, Grantee grantee) {

@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Provisions volumes and snapshots on the default system for plug-ins. Their callers repeat
@@ -122,6 +123,7 @@ public record ProvisioningService(ServiceContext context) {
               wanted.options());
       var _ = wanted.encrypted() ? volumes.createEncrypted(spec) : volumes.create(spec);
     } else {
+      tags.addAll(blankTagOf(source));
       volumes.createClone(
           new CloneSpec(address(source.uuid()), wanted.name(), true, tags, null, wanted.options()));
     }
@@ -153,6 +155,11 @@ public record ProvisioningService(ServiceContext context) {
           "'%s' is not encrypted, so its clone cannot be; copy its files to a new volume"
               .formatted(source.name()));
     }
+  }
+
+  /// The copy of a volume that was never used has no file system either.
+  private static List<String> blankTagOf(Volume source) {
+    return source.tags().contains(BLANK) ? List.of(BLANK) : List.of();
   }
 
   /// The size of a volume's device, which excludes a LUKS header.
@@ -191,7 +198,14 @@ public record ProvisioningService(ServiceContext context) {
     var specs =
         volumes.stream()
             .map(volume ->
-                new SnapshotSpec(volume.uuid(), valid, null, false, true, tags.apply(volume)))
+                new SnapshotSpec(
+                    volume.uuid(),
+                    valid,
+                    null,
+                    false,
+                    true,
+                    Stream.concat(tags.apply(volume).stream(), blankTagOf(volume).stream())
+                        .toList()))
             .toList();
     new SnapshotService(context).create("", specs);
   }

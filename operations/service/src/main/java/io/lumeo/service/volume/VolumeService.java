@@ -13,7 +13,6 @@ import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.IoLimitTags;
-import io.lumeo.storage.naming.RemoteAttachmentTags;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -185,23 +184,6 @@ public record VolumeService(ServiceContext context) {
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult trim(VolumeLookup ref) throws StorageSystemException, IOException {
     return change(ref, (_, volume) -> ChangeSet.of(new Change.Trim(volume.uuid())));
-  }
-
-  /// Ends the attachment of a volume on another machine. All its I/O fails from then on.
-  ///
-  /// @param client `CLIENT` or `CLIENT@HOST`; may be null if only one machine has attached it
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
-  /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeSetResult detachRemote(VolumeLookup ref, @Nullable String client)
-      throws StorageSystemException, IOException {
-    return change(
-        ref,
-        (_, volume) -> {
-          var tags = RemoteAttachmentTags.select(volume.name(), volume.tags(), client);
-          return ChangeSet.of(
-              new Change.SetTags(volume.uuid(), new TreeSet<>(), new TreeSet<>(tags)));
-        });
   }
 
   /// Creates or removes the block device of a volume.

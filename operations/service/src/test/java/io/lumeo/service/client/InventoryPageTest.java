@@ -3,6 +3,7 @@ package io.lumeo.service.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Inventory;
@@ -47,7 +48,8 @@ class InventoryPageTest {
                 "data",
                 (long) number,
                 null,
-                List.of(new VolumeDamage(new VolumeRange(0, 512), "1")))));
+                List.of(new VolumeDamage(new VolumeRange(0, 512), "1")),
+                List.of(VolumeHolder.node("1", "gateway")))));
   }
 
   @Test

@@ -4,10 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -28,19 +26,28 @@ class VolumeSourceTest {
   }
 
   @Test
-  void clusterVolumeIsOpenedAsItsAttachmentAndNeverAsAStandby() throws IOException {
-    var address = "nbd+unix:///db?socket=/nbd.sock";
-    assertThat(VolumeSource.ofCluster(address, "1234", List.of(), false).blockdev("n", false))
-        .containsEntry("export", "1234");
-    var tags = List.of(VolumeTags.attachment("7"));
-    assertThat(VolumeSource.ofCluster(address, "1234", tags, false).blockdev("n", false))
-        .containsEntry("export", "1234#7");
+  void everyConnectionOfAnAttachmentNamesItsHolder() throws IOException {
+    var source = VolumeSource.nbd("/s", "1234", false).pinned();
+
+    assertThat(source.blockdev("n", true))
+        .containsEntry("export", "trim-zeroes/reconnect/1234#" + source.claim());
+    assertThat(source.companionBlockdev("n"))
+        .containsEntry("export", "shared/reconnect/1234#" + source.claim());
+  }
+
+  @Test
+  void aMountOfThePreviousReleaseKeepsItsName() throws IOException {
+    var old = new VolumeSource("nbd+unix:///reconnect%2F1234?socket=/s", false, 3L, "7", null);
+
+    assertThat(old.blockdev("n", true))
+        .containsEntry("export", "exclusive/7/trim-zeroes/generation/3/reconnect/1234");
+    assertThat(old.isSameAs(VolumeSource.nbd("/s", "1234", false))).isTrue();
   }
 
   @Test
   void exportNameSurvivesEncoding() throws IOException {
     assertThat(VolumeSource.nbd("/s", "db@a+b", false).blockdev("n", false))
-        .containsEntry("export", "db@a+b");
+        .containsEntry("export", "reconnect/db@a+b");
   }
 
   @Test

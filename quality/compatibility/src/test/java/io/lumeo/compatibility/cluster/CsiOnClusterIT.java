@@ -2,13 +2,22 @@ package io.lumeo.compatibility.cluster;
 
 import static io.lumeo.compatibility.containers.CsiClient.assertFails;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.grpc.Status.Code;
+import io.lumeo.block.holder.HolderLifetime;
+import io.lumeo.block.holder.VolumeHolder;
+import io.lumeo.compatibility.containers.ClaimMatrix;
 import io.lumeo.compatibility.containers.CsiClient;
 import io.lumeo.compatibility.containers.PluginProcess;
+import io.lumeo.nbd.NbdControlRequest;
+import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
+import java.net.UnixDomainSocketAddress;
 import java.nio.file.Path;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,10 +47,25 @@ class CsiOnClusterIT {
                 cluster.nbdSocket("gateway-2").getParent());
         var csi = new CsiClient(socket, scratch)) {
       var volume = csi.create(CsiClient.request("db", 16).putParameters("replicas", "3"));
-      var lost = "nbd+unix:///db?socket=" + cluster.nbdSocket("gateway-1");
+      var lost = "nbd+unix:///reconnect/db%23stale?socket=" + cluster.nbdSocket("gateway-1");
       var qemuIo = ExternalTool.named("qemu-io");
       assertFails(Code.NOT_FOUND, () -> csi.attach(volume, "unknown"));
       csi.attach(volume, "gateway-1");
+      var attachment =
+          new VolumeHolder(
+              "stale",
+              VolumeHolder.Kind.ATTACHMENT,
+              VolumeHolder.Access.WRITER,
+              "",
+              "one",
+              "",
+              "",
+              HolderLifetime.ofDirectory(scratch));
+      NbdClient.control(
+          UnixDomainSocketAddress.of(cluster.nbdSocket("gateway-1")),
+          new NbdControlRequest(NbdControlRequest.Operation.ATTACH, volume, attachment),
+          null,
+          null);
       qemuIo.run("-f", "raw", "-c", "write -P 0x41 0 4k", lost).expectSuccess();
       assertFails(Code.FAILED_PRECONDITION, () -> csi.attach(volume, "gateway-2"));
 
@@ -77,10 +101,12 @@ class CsiOnClusterIT {
         csi.detach(volume, "gateway-2");
         csi.attach(volume, "gateway-2");
         assertFails(Code.FAILED_PRECONDITION, () -> csi.stage(volume, CsiClient.BLOCK));
-        var stale =
-            "nbd+unix:///%s%%23earlier?socket=%s".formatted(volume, cluster.nbdSocket("gateway-2"));
-        assertThat(ExternalTool.named("qemu-img").run("info", stale).stderr())
-            .contains("attached elsewhere since");
+        cluster.kill("gateway-2");
+        cluster.start("gateway-2");
+        await()
+            .atMost(TestTimeouts.HANG)
+            .until(() ->
+                csi.stats(volume).getVolumeCondition().getMessage().contains("detached by force"));
         assertThat(qemuIo.run("-f", "raw", "-n", "-c", "write -P 0x44 0 4k", device).exit())
             .isNotZero();
         csi.release(volume);
@@ -92,6 +118,10 @@ class CsiOnClusterIT {
       }
       csi.detach(volume, "gateway-2");
       csi.delete(volume);
+
+      new ClaimMatrix(
+              csi, Map.of("replicas", "3", "min-replicas", "2", "thick", "false"), "gateway-2")
+          .check();
     }
   }
 }

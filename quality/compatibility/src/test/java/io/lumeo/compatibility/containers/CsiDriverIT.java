@@ -136,6 +136,17 @@ class CsiDriverIT {
   }
 
   @Test
+  void everyClaimIsUsableAndShowsItsName() {
+    new ClaimMatrix(csi, Map.of("tags", "gold", "overcommit", "20"), "").check();
+
+    csi.create(
+        request("named", 16)
+            .putParameters("csi.storage.k8s.io/pvc/name", "db")
+            .putParameters("csi.storage.k8s.io/pvc/namespace", "shop"));
+    assertThat(server.run("volume", "list").stdout()).contains("pvc=shop/db");
+  }
+
+  @Test
   void badRequestsGetTheirCodeAndCreateNothing() {
     var elsewhere = Csi.Topology.newBuilder().putSegments("csi.lumeo.io/node", "n2");
     var shared =
@@ -192,7 +203,7 @@ class CsiDriverIT {
     // The pool's size follows the free space of a disk that other tests use too.
     assertThat(capacity.getAsLong() / MIB).isBetween(mib / 4, mib * 3 / 4);
     assertFails(Code.RESOURCE_EXHAUSTED, () -> csi.create(request("more", mib)));
-    assertFails(Code.RESOURCE_EXHAUSTED, () -> csi.expand(half, 2 * mib));
+    assertFails(Code.FAILED_PRECONDITION, () -> csi.expand(half, 2 * mib));
     csi.create(request("more", mib).putParameters("overcommit", "40"));
   }
 

@@ -58,6 +58,7 @@ class LvmOfDebian13IT {
               Change.SetVolumeOptions.class,
               Change.SetPoolOptions.class,
               Change.ClearErrors.class,
+              Change.UpdateHolders.class,
               Change.ResolveDamage.class,
               Change.SendPoolMessage.class));
       assertThat(made).containsExactlyInAnyOrder(Change.class.getPermittedSubclasses());

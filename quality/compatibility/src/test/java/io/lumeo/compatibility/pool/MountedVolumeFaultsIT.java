@@ -174,7 +174,7 @@ class MountedVolumeFaultsIT {
     server.stop();
     sh(
         PrivateMountNamespace.shellPrefix()
-            + " sh -ec 'mount -t tmpfs none /run/lumeo-attachments; lumeo snapshot rollback v@s -y'");
+            + " sh -ec 'mount -t tmpfs none /run/lumeo-attachments; lumeo snapshot rollback v@s -y && exit 1; lumeo volume detach v --force; lumeo snapshot rollback v@s -y'");
     server = server.restart();
 
     assertThat(
@@ -203,7 +203,7 @@ class MountedVolumeFaultsIT {
         NbdClient.connect(UnixDomainSocketAddress.of(scratch.resolve("pool/nbd.sock")), "v")) {
       var block = MemorySegment.ofArray(new byte[4096]);
       assertThatThrownBy(() -> client.write(0, block))
-          .hasMessageContaining("'v' is mounted at " + scratch.toRealPath().resolve("mnt"));
+          .hasMessageContaining("'v' is attached by local@");
       client.read(0, block);
     }
     sh("echo kept >mnt/f; sync mnt/f");
@@ -221,7 +221,7 @@ class MountedVolumeFaultsIT {
     }
     server = server.restart();
 
-    assertThat(expectExit(7, "snapshot rollback vol0@s -y")).contains("has not reconnected");
+    assertThat(expectExit(7, "snapshot rollback vol0@s -y")).contains("(guest)");
     lumeo("volume detach vol0 --force");
     lumeo("snapshot rollback vol0@s -y");
   }

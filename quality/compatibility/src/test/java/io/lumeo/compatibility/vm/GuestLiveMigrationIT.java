@@ -75,7 +75,7 @@ class GuestLiveMigrationIT {
       new VirtualMachine(two, GUEST).awaitWrites("vda", 100);
       assertThat(holder(admin, "busy")).isEqualTo("gateway-2");
 
-      // libvirt stops the source so soon that only a second connection forces a handover.
+      // A second connection keeps the lease at the source, which forces a handover.
       try (var source = NbdClient.connect(UnixDomainSocketAddress.of(socket(2)), "busy")) {
         migration(two, one, 1, 1000).get().expectSuccess();
         guest.awaitWrites("vda", 100);

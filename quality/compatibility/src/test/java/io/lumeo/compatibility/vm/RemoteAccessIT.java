@@ -161,6 +161,58 @@ class RemoteAccessIT {
     }
   }
 
+  @Test
+  void aGuestMigratesAndGrowsButCannotReturnAfterAFailover() throws IOException {
+    LibvirtDaemon.allowTraversal(directory);
+    try (var one = LibvirtDaemon.start(directory.resolve("one"));
+        var two = LibvirtDaemon.start(directory.resolve("two"))) {
+      onClient
+          .run("chown", LibvirtDaemon.QEMU_USER, one.nbdCredentials(), two.nbdCredentials())
+          .expectSuccess();
+      grant("two", two.nbdCredentials());
+      var disk =
+          grant("one", one.nbdCredentials())
+              .path("libvirt")
+              .asString()
+              .replace(" error_policy='stop'", " cache='none'");
+      two.boot("guest", disk).shell("echo first | dd of=/dev/vda conv=fsync");
+      two.virsh(
+              "migrate",
+              "--live",
+              "--listen-address=127.0.0.1",
+              "--migrateuri=tcp://127.0.0.1",
+              "guest",
+              one.uri())
+          .expectSuccess();
+      var stale = new VirtualMachine(one, "guest");
+      stale.shell("echo moved | dd of=/dev/vda conv=fsync");
+      lumeo("volume", "resize", "vol0", "2T", "--domain", "guest", "--connect", one.uri())
+          .expectSuccess();
+      await().until(() -> stale.shell("blockdev --getsize64 /dev/vda").equals("" + (2L << 40)));
+
+      // The first hypervisor loses its connection, and is silent during the failover.
+      one.virsh("suspend", "guest").expectSuccess();
+      server.kill();
+      startServer();
+      assertThat(lumeo("volume", "show", "vol0").stdout()).contains("one@").doesNotContain("two@");
+      assertThat(lumeo("volume", "detach", "vol0", "--force").expectSuccess().stderr())
+          .contains("--unblock");
+      var successor = two.boot("guest", disk);
+      successor.shell("echo newer | dd of=/dev/vda conv=fsync");
+      one.virsh("resume", "guest").expectSuccess();
+
+      assertThat(
+              stale.shell(
+                  "echo stale | dd of=/dev/vda bs=4k conv=sync oflag=direct || echo refused"))
+          .contains("refused");
+      assertThat(successor.shell("echo 3 >/proc/sys/vm/drop_caches; head -c 5 /dev/vda"))
+          .isEqualTo("newer");
+      stale.close();
+      lumeo("volume", "detach", "vol0", "--unblock").expectSuccess();
+      assertThat(lumeo("volume", "show", "vol0").stdout()).contains("two@").doesNotContain("one@");
+    }
+  }
+
   private void checkRefusals() throws IOException {
     assertThat(
             onClient

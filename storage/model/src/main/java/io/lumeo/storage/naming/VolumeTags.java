@@ -1,5 +1,6 @@
 package io.lumeo.storage.naming;
 
+import io.lumeo.block.holder.LegacyHolderTags;
 import io.lumeo.common.Sha256;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
@@ -57,9 +58,6 @@ public final class VolumeTags {
   /// Marks the copy of a damaged snapshot, which has zeroes for what was unreadable.
   public static final String SALVAGED = "lumeo.salvaged";
 
-  /// Separates a UUID from the ID of an [#attachment] in the name of an NBD export.
-  public static final char ATTACHMENT_SEPARATOR = '#';
-
   private static final String BACKUP = "lumeo.backup=";
   private static final String BACKUP_HISTORY = "lumeo.backup-history=";
   private static final String RESTORED = "lumeo.restored=";
@@ -86,8 +84,6 @@ public final class VolumeTags {
   private static final String INSTALLATION = "lumeo.installation=";
   private static final String ENCRYPTED = "lumeo.encrypted=";
   private static final String KEY_FILE = "lumeo.key-file=";
-  private static final String ATTACHMENT = "lumeo.attachment=";
-  private static final String ATTACHED_TO = "lumeo.attached-to=";
 
   private static final Pattern NUMBER = Pattern.compile("[0-9]{1,18}");
 
@@ -218,23 +214,12 @@ public final class VolumeTags {
   /// gateway's, such as `none`, excludes all. Remove the previous tag in the change that adds this
   /// one.
   public static String attachedTo(String node) {
-    return ATTACHED_TO + node;
-  }
-
-  /// The tag that identifies one period of [#attachedTo]. If the volume returns to a node, a client
-  /// that is left there from an earlier period must not reconnect.
-  public static String attachment(String id) {
-    return ATTACHMENT + id;
-  }
-
-  /// The ID in the tag of [#attachment].
-  public static Optional<String> attachmentIn(Collection<String> tags) {
-    return valueOf(ATTACHMENT, tags);
+    return LegacyHolderTags.ATTACHED_TO + node;
   }
 
   /// The node name in the tag of [#attachedTo].
   public static Optional<String> attachedToIn(Collection<String> tags) {
-    return valueOf(ATTACHED_TO, tags);
+    return valueOf(LegacyHolderTags.ATTACHED_TO, tags);
   }
 
   /// Tags as one installation sees them. On another installation's volumes, policy and trash tags
@@ -555,7 +540,7 @@ public final class VolumeTags {
     if (limits.isLimited()) {
       shown.add("limited to " + IoLimitTags.describe(limits));
     }
-    RemoteAttachmentTags.ownersIn(tags).forEach(owner -> shown.add("attached by " + owner));
+
     if (isEncrypted(tags)) {
       shown.add("encrypted");
     }
@@ -581,6 +566,7 @@ public final class VolumeTags {
         || tag.startsWith(IDENTITY)
         || tag.startsWith(SEQUENCE)
         || tag.startsWith(GENERATION)
+        || LegacyHolderTags.isHolder(tag)
         || tag.startsWith(KEY_FILE)
         || tag.startsWith(SnapshotAliasMapper.TAG)
         || isTrashTag(tag);

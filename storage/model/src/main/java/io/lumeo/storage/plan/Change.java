@@ -65,6 +65,7 @@ public sealed interface Change {
       case SetPoolOptions c -> c.pool();
       case SendPoolMessage c -> c.pool();
       case ClearErrors c -> c.pool();
+      case UpdateHolders c -> c.volume();
       case ResolveDamage c -> c.volume();
     };
   }
@@ -76,6 +77,17 @@ public sealed interface Change {
             ? c.quotaBytes()
             : this instanceof CreateClone c ? c.quotaBytes() : null;
     return bytes != null && bytes != 0;
+  }
+
+  /// The UUIDs of the volumes whose holders the change would break. Pools and masters also refuse
+  /// the resulting operations themselves.
+  default List<String> disruptedVolumes() {
+    return switch (this) {
+      case Trash _, Delete _, Purge _, ShrinkVolume _, Rename _ -> List.of(subject());
+      case RollBack c -> c.keepSnapshot() ? List.of(c.volume()) : List.of(c.volume(), c.snapshot());
+      case Activate c when !c.active() -> List.of(c.volume());
+      default -> List.of();
+    };
   }
 
   /// Creates a snapshot of a volume.
@@ -300,6 +312,22 @@ public sealed interface Change {
   /// Resets a pool's [error counts][Pool#ioErrors], and forgets where the disk has failed. Data
   /// that is known to be lost or wrong stays damaged.
   record ClearErrors(String pool) implements Change {}
+
+  /// Changes the holders of a volume on an administrator's authority.
+  ///
+  /// @param targets the IDs of holders; for [HolderAction#PUBLISH], the name of a gateway
+  record UpdateHolders(String volume, HolderAction action, List<String> targets)
+      implements Change {}
+
+  /// The actions of [UpdateHolders].
+  enum HolderAction {
+    /// Detaches holders by force.
+    DETACH,
+    /// Lets the machines of detached guests use the volume again.
+    UNBLOCK,
+    /// Reserves a cluster's volume for a Kubernetes node.
+    PUBLISH
+  }
 
   /// Declares the present content of a volume's [damaged
   /// ranges][io.lumeo.storage.content.VolumeDamage] valid.

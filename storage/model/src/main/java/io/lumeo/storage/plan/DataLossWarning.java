@@ -48,6 +48,7 @@ public final class DataLossWarning {
               Change.CreateSnapshots _,
               Change.SetQuota _,
               Change.ClearErrors _,
+              Change.UpdateHolders _,
               Change.ResolveDamage _,
               Change.SetVolumeOptions _,
               Change.SetPoolOptions _,

@@ -1,14 +1,17 @@
 package io.lumeo.storage.plan;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.holder.VolumeHolder;
+import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.common.text.UnitFormat;
+import io.lumeo.problem.Remedy;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.AlreadyExists;
 import io.lumeo.storage.StorageSystemException.InvalidArgument;
 import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.content.CloneBasedInspector;
 import io.lumeo.storage.content.DamageMark;
-import io.lumeo.storage.naming.RemoteAttachmentTags;
 import io.lumeo.storage.naming.SnapshotAliasMapper;
 import io.lumeo.storage.naming.VolumeGrant;
 import io.lumeo.storage.naming.VolumeRef;
@@ -108,6 +111,13 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   /// @throws StorageSystemException if the volume cannot be looked up
   protected boolean isInNativeTrash(String uuid) throws StorageSystemException {
     return false;
+  }
+
+  /// The holders of a volume, if the system records them.
+  ///
+  /// @throws StorageSystemException if the volume does not exist
+  protected VolumeHolders holders(String uuid) throws StorageSystemException {
+    return VolumeHolders.NONE;
   }
 
   /// Validates a name.
@@ -237,19 +247,83 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   ///
   /// @throws StorageSystemException if it does, or the volume does not exist
   public final void checkNotAttached(Change change) throws StorageSystemException {
-    List<String> affected =
-        switch (change) {
-          case Change.Trash _, Change.Delete _, Change.ShrinkVolume _, Change.Rename _ ->
-              List.of(change.subject());
-          case Change.RollBack c ->
-              c.keepSnapshot() ? List.of(c.volume()) : List.of(c.volume(), c.snapshot());
-          case Change.Activate c when !c.active() -> List.of(c.volume());
-          default -> List.of();
-        };
-    for (var uuid : affected) {
-      var volume = volume(uuid);
-      RemoteAttachmentTags.checkNone(displayName(volume.name()), volume.tags());
+    for (var uuid : change.disruptedVolumes()) {
+      checkNotAttached(
+          uuid,
+          change instanceof Change.RollBack
+              || change instanceof Change.ShrinkVolume
+              || change instanceof Change.Activate);
     }
+  }
+
+  /// Checks that a volume has no holder, whether or not it is connected now.
+  ///
+  /// @param keepsName if false, a blocked guest counts too
+  /// @throws StorageSystemException.Busy if it has one
+  public final void checkNotAttached(String uuid, boolean keepsName) throws StorageSystemException {
+    var name = displayName(volume(uuid).name());
+    try {
+      if (keepsName) {
+        holders(uuid).requireUnused(name);
+      } else {
+        holders(uuid).requireEmpty(name);
+      }
+    } catch (StorageException e) {
+      throw busy(e);
+    }
+  }
+
+  /// The title of the step that changes a volume's holders, and its result.
+  public record HolderUpdate(String title, VolumeHolders next) {}
+
+  /// Applies the rules of [VolumeHolders], and notes the consequences. Empty if nothing changes.
+  ///
+  /// @throws StorageSystemException.Busy if a volume with another writer is published
+  public final Optional<HolderUpdate> updateHolders(Change.UpdateHolders change)
+      throws StorageSystemException {
+    var name = displayName(volume(change.volume()).name());
+    var before = holders(change.volume());
+    var selected = before.select(it -> change.targets().contains(it.id()));
+    var names = String.join(", ", selected.stream().map(VolumeHolder::name).toList());
+    var update =
+        switch (change.action()) {
+          case DETACH ->
+              new HolderUpdate(
+                  "detach '%s' from %s".formatted(name, names), before.detach(selected::contains));
+          case UNBLOCK ->
+              new HolderUpdate(
+                  "let %s use '%s' again".formatted(names, name),
+                  before.release(
+                      it -> selected.contains(it) && it.access() == VolumeHolder.Access.BLOCKED));
+          case PUBLISH -> publish(name, before, String.join("", change.targets()));
+        };
+    if (update.next.equals(before)) {
+      note("the holders of '%s' are unchanged", name);
+      return Optional.empty();
+    }
+    if (change.action() == Change.HolderAction.DETACH) {
+      note("all I/O fails there, and data that it has not written yet is lost");
+    } else if (change.action() == Change.HolderAction.UNBLOCK) {
+      note("a detached guest that still runs there could then overwrite newer data");
+    }
+    addVolume(change.volume());
+    return Optional.of(update);
+  }
+
+  private static HolderUpdate publish(String name, VolumeHolders before, String node)
+      throws StorageSystemException {
+    try {
+      return new HolderUpdate(
+          "reserve '%s' for node %s".formatted(name, node),
+          before.attach(name, VolumeHolder.node(node, node)));
+    } catch (StorageException e) {
+      throw busy(e);
+    }
+  }
+
+  private static StorageSystemException busy(StorageException refusal) {
+    return new StorageSystemException.Busy(
+        refusal.problem().detail(), refusal.problem().remedies().toArray(Remedy[]::new));
   }
 
   /// Checks that a deletion or a rollback may remove a volume.
@@ -447,8 +521,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
       return note("the tags of '%s' are unchanged", name);
     }
     int grants = VolumeGrant.in(changed).size();
-    if (grants > 0
-        && grants + RemoteAttachmentTags.valuesIn(change.remove()).size() == changed.size()) {
+    if (grants > 0 && grants == changed.size()) {
       var grant = VolumeGrant.in(changed).getFirst();
       var access =
           (grant.readOnly() ? "read-only access" : "access")
@@ -462,11 +535,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
           : retag("grant %s %s".formatted(grant.grantee(), access), volume, tags)
               .expect("%s has %s", grant.grantee(), access);
     }
-    var detached = String.join(", ", RemoteAttachmentTags.ownersIn(change.remove()));
-    if (!detached.isEmpty()) {
-      return retag("detach '%s' from %s".formatted(name, detached), volume, tags)
-          .note("all I/O fails there, and data that it has not written yet is lost");
-    }
+
     var holder = VolumeTags.holderIn(changed).filter(_ -> changed.size() == 1).orElse(null);
     if (holder == null) {
       return retag("change the tags of '%s'".formatted(name), volume, tags)

@@ -3,12 +3,12 @@ package io.lumeo.storage.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.AlreadyExists;
 import io.lumeo.storage.StorageSystemException.InvalidArgument;
 import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.naming.NbdExportNameResolver;
-import io.lumeo.storage.naming.RemoteAttachmentTags;
 import io.lumeo.storage.naming.SnapshotAliasMapper;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Test;
 class PlanBuilderTest {
   private static final PlanId ID = PlanId.generate(Instant.EPOCH, new Random(1));
   private final Map<String, VolumeRef> stored = new TreeMap<>();
+  private VolumeHolders holders = VolumeHolders.NONE;
 
   PlanBuilderTest() {
     for (var name : List.of("a", "b")) {
@@ -181,21 +182,29 @@ class PlanBuilderTest {
   }
 
   @Test
-  void remoteAttachmentProtectsItsVolumeUntilItIsRemoved() throws StorageSystemException {
-    var attached =
-        new TreeSet<>(RemoteAttachmentTags.of(List.of("1:m:rw:web@one", "2:n:ro:log@two")));
-    var set = new Change.SetTags("a", attached, tags());
+  void aHolderProtectsItsVolumeUntilItIsDetached() throws StorageSystemException {
     var rename = new Change.Rename("a", "c");
-    new Builder().setTags(set).checkNotAttached(set);
+    updateHolders(Change.HolderAction.PUBLISH);
 
-    assertThat(VolumeTags.forDisplay(attached))
-        .containsExactly("attached by web@one", "attached by log@two (read-only)");
     for (var change : List.<Change>of(rename, new Change.Activate("a", false))) {
       assertThatThrownBy(() -> new Builder().checkNotAttached(change))
           .isInstanceOf(StorageSystemException.Busy.class)
-          .hasMessageContaining("'a' is attached by web@one");
+          .hasMessageContaining("'a' is attached by node@one");
     }
-    new Builder().setTags(new Change.SetTags("a", tags(), attached)).checkNotAttached(rename);
+    assertThatThrownBy(() ->
+            new Builder()
+                .setTags(new Change.SetTags("a", tags(), tags("lumeo.attached-by=1:m:rw:web@one"))))
+        .hasMessageContaining("reserved");
+    updateHolders(Change.HolderAction.DETACH);
+    new Builder().checkNotAttached(rename);
+  }
+
+  private void updateHolders(Change.HolderAction action) throws StorageSystemException {
+    holders =
+        new Builder()
+            .updateHolders(new Change.UpdateHolders("a", action, List.of("one")))
+            .orElseThrow()
+            .next();
   }
 
   private VolumeRef snapshot(String volume, String name) throws StorageSystemException {
@@ -217,6 +226,11 @@ class PlanBuilderTest {
   private final class Builder extends PlanBuilder<VolumeNameAndTagUpdate, Builder> {
     Builder() {
       super(ID);
+    }
+
+    @Override
+    protected VolumeHolders holders(String uuid) {
+      return holders;
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.lumeo.cluster.master.leader;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.lumeo.block.holder.LegacyHolderTags;
 import io.lumeo.cluster.master.MasterSettings;
 import io.lumeo.cluster.master.files.FileRequestHandler;
 import io.lumeo.cluster.master.lease.ExtentOpenBarrier;
@@ -48,7 +49,6 @@ import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.status.DatanodeStats;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
-import io.lumeo.storage.naming.RemoteAttachmentTags;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -182,8 +182,8 @@ final class ClusterActiveLeader {
         new ClusterVolumeChange.Update(
             update.lease().volume(),
             null,
-            RemoteAttachmentTags.of(update.added()),
-            RemoteAttachmentTags.of(update.removed()),
+            update.added().stream().map(LegacyHolderTags.ATTACHED_BY::concat).toList(),
+            update.removed().stream().map(LegacyHolderTags.ATTACHED_BY::concat).toList(),
             null,
             null);
     return (update.added().isEmpty() ? ClusterFutures.done() : leaseManager.require(update.lease()))

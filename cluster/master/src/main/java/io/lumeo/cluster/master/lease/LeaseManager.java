@@ -3,6 +3,7 @@ package io.lumeo.cluster.master.lease;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.lumeo.block.holder.LegacyHolderTags;
 import io.lumeo.cluster.master.membership.GatewayRegistry;
 import io.lumeo.cluster.master.term.ClusterFutures;
 import io.lumeo.cluster.master.term.LeaderTermContext;
@@ -21,7 +22,6 @@ import io.lumeo.cluster.protocol.VolumeLease;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.naming.IoLimitTags;
-import io.lumeo.storage.naming.RemoteAttachmentTags;
 import io.lumeo.storage.naming.VolumeTags;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -29,7 +29,9 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -229,21 +231,34 @@ public final class LeaseManager {
     return true;
   }
 
-  /// Completes when no gateway that the volume's tag excludes can read or write it. Fails with
-  /// `BUSY` if that takes longer than a takeover should.
+  /// Completes when no gateway that the volume's tag excludes can read or write it.
   public CompletableFuture<Ack> awaitExcludedFenced(String uuid) {
+    return awaitFenced(uuid, holder -> isExcluded(uuid, holder.gateway()));
+  }
+
+  /// Stops renewing a volume's lease, and completes when it has ended. Its gateway can resume it,
+  /// and then gets the current holders.
+  public CompletableFuture<Ack> revoke(String uuid) {
+    var current = state.lease(uuid);
+    current.ifPresent(holder -> track(holder.lease()).revoked = true);
+    return awaitFenced(uuid, holder -> current.equals(Optional.of(holder)));
+  }
+
+  /// Fails with `BUSY` if it takes longer than a takeover should.
+  private CompletableFuture<Ack> awaitFenced(String uuid, Predicate<LeaseHolder> isOutdated) {
     return term.awaitCondition(
             () ->
-                state.lease(uuid).isPresent()
-                    ? !hasExcludedHolder(uuid)
-                    : unfencedExtents(uuid).findAny().isEmpty(),
+                state
+                    .lease(uuid)
+                    .map(holder -> !isOutdated.test(holder))
+                    .orElseGet(() -> unfencedExtents(uuid).findAny().isEmpty()),
             expiry.plus(term.timings().down()))
         .thenCompose(fenced ->
             fenced
                 ? ClusterFutures.done()
                 : ClusterException.failure(
                     Code.BUSY,
-                    "the tag is set, but the previous gateway is not fenced yet: "
+                    "the change is recorded, but the previous gateway is not fenced yet: "
                         + busyError(state.volume(uuid).orElseThrow()).getMessage()));
   }
 
@@ -381,7 +396,8 @@ public final class LeaseManager {
         state.branch(volume.uuid()),
         holderAddress,
         limits.isLimited() && !volume.snapshot() ? limits : null,
-        RemoteAttachmentTags.valuesIn(volume.tags()));
+        LegacyHolderTags.values(LegacyHolderTags.ATTACHED_BY, volume.tags()),
+        state.holders(volume.uuid()));
   }
 
   private static <T> CompletableFuture<T> leaseLost() {

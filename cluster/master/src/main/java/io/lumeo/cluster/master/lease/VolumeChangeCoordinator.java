@@ -59,6 +59,10 @@ public final class VolumeChangeCoordinator {
         .thenCompose(
             _ -> request.change().setsReplicas() ? enforceMinimum() : ClusterFutures.done())
         .thenCompose(_ ->
+            request.change() instanceof ClusterVolumeChange.SetHolders set && set.forced()
+                ? leaseManager.revoke(set.volume())
+                : ClusterFutures.done())
+        .thenCompose(_ ->
             ClusterFutures.all(
                 request
                     .change()
@@ -168,6 +172,7 @@ public final class VolumeChangeCoordinator {
           ClusterVolumeChange.Snapshot _,
           ClusterVolumeChange.Clone _,
           ClusterVolumeChange.SetReplicas _,
+          ClusterVolumeChange.SetHolders _,
           ClusterVolumeChange.RequireTags _ ->
           Stream.of();
     };

@@ -39,7 +39,10 @@ import java.util.function.Consumer;
 /// Indexes and reference counts are recomputed on load.
 public final class MasterStateSnapshotCodec {
   private static final String MAGIC = "lumeofs-state";
-  private static final int FORMAT = 4;
+  private static final int FORMAT = 5;
+
+  /// That of release 0.2.0.
+  private static final int FORMAT_WITHOUT_HOLDERS = 4;
 
   /// The format of release 0.1.0, which includes the files.
   private static final int LEGACY_FORMAT = 2;
@@ -130,6 +133,7 @@ public final class MasterStateSnapshotCodec {
       writeLineage(row.lineage);
       out.number(row.sharedBytes).number(row.uniqueBytes).number(row.mappedBytes);
       out.number(row.resumableEpoch);
+      ProtocolRecordCodec.write(out, row.storedHolders);
       out.list(Arrays.asList(row.slots), extent -> out.number(extent.pid));
       writeNumbers(row.cow.toLongArray());
       out.list(
@@ -184,6 +188,7 @@ public final class MasterStateSnapshotCodec {
     private final RaftSnapshotFrameCodec frames = new RaftSnapshotFrameCodec();
     private final BinaryDecoder in = new BinaryDecoder(new byte[0]);
     private final Map<Long, VolumeLineage> lineages = new HashMap<>();
+    private int format;
     private long previousPid;
 
     TableReader(ClusterMetadataTables tables, InputStream stream) {
@@ -212,8 +217,8 @@ public final class MasterStateSnapshotCodec {
 
     private void readHeader() throws ClusterException {
       BinaryDecoder.require(in.text().equals(MAGIC), "bad magic number");
-      int format = in.integer();
-      if (format < FORMAT && format != LEGACY_FORMAT) {
+      format = in.integer();
+      if (format < FORMAT_WITHOUT_HOLDERS && format != LEGACY_FORMAT) {
         throw new ClusterException(
             Code.INVALID,
             ("the master's metadata snapshot has format %d, which only unreleased builds wrote;"
@@ -296,6 +301,9 @@ public final class MasterStateSnapshotCodec {
       row.uniqueBytes = in.number();
       row.mappedBytes = in.number();
       row.resumableEpoch = in.number();
+      if (format > FORMAT_WITHOUT_HOLDERS) {
+        row.storedHolders = ProtocolRecordCodec.readHolders(in);
+      }
       row.slots = in.list(() -> readExtentRef(volume)).toArray(ExtentRow.NONE);
       row.cow = BitSet.valueOf(readNumbers());
       for (int left = in.count(); left > 0; left--) {

@@ -1,5 +1,7 @@
 package io.lumeo.cluster.metadata.codec;
 
+import io.lumeo.block.holder.VolumeHolder;
+import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.ReplicaCounts;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
@@ -42,6 +44,8 @@ public final class ProtocolRecordCodec {
               .text(c.volume())
               .number(c.counts().replicas())
               .number(c.counts().minReplicas());
+      case ClusterVolumeChange.SetHolders c ->
+          write(write(out.number(11).text(c.volume()), c.expected()), c.next()).flag(c.forced());
     };
   }
 
@@ -71,6 +75,9 @@ public final class ProtocolRecordCodec {
       case 10 ->
           new ClusterVolumeChange.SetReplicas(
               in.text(), new ReplicaCounts(in.integer(), in.integer()));
+      case 11 ->
+          new ClusterVolumeChange.SetHolders(
+              in.text(), readHolders(in), readHolders(in), in.flag());
       default -> throw new IllegalArgumentException("unknown volume change type " + kind);
     };
   }
@@ -83,6 +90,15 @@ public final class ProtocolRecordCodec {
   static ClusterVolumeChange.Options readOptions(BinaryDecoder in) {
     return new ClusterVolumeChange.Options(
         in.integer(), in.integer(), in.flag(), in.optionalText(), in.flag());
+  }
+
+  static BinaryEncoder write(BinaryEncoder out, VolumeHolders holders) {
+    return out.number(holders.version())
+        .list(holders.entries(), holder -> out.text(holder.encode()));
+  }
+
+  static VolumeHolders readHolders(BinaryDecoder in) {
+    return new VolumeHolders(in.number(), in.list(() -> VolumeHolder.decode(in.text())));
   }
 
   public static BinaryEncoder write(BinaryEncoder out, DatanodeStatus status) {

@@ -13,6 +13,7 @@ import io.lumeo.cluster.metadata.space.ClusterSpaceScanner;
 import io.lumeo.cluster.metadata.stripes.StripeCommandHandler;
 import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.LoopCaller;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import java.util.List;
@@ -127,7 +128,9 @@ public final class ClusterMetadataCommandDispatcher {
     }
     VolumeChangeHandler.requireVisible(command.change());
     VolumeChangeHandler.commit(tables, command.change(), command.at());
-    tables.volumeChangeCount++;
+    if (!(command.change() instanceof ClusterVolumeChange.SetHolders)) {
+      tables.volumeChangeCount++; // a guest that starts must not make plans stale
+    }
     tables.recentChanges.put(command.id(), tables.nextCommandIndex());
     if (tables.recentChanges.size() > MAX_RECENT_CHANGES) {
       tables.recentChanges.pollFirstEntry();

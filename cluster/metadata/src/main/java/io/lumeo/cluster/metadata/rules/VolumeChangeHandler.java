@@ -1,5 +1,7 @@
 package io.lumeo.cluster.metadata.rules;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.cluster.metadata.ExtentProvisioningType;
 import io.lumeo.cluster.metadata.SpaceAccountingProfile;
 import io.lumeo.cluster.metadata.VolumeMetadata;
@@ -82,6 +84,7 @@ public final class VolumeChangeHandler {
       case ClusterVolumeChange.Update c ->
           Stream.of(c.volume(), Objects.requireNonNullElse(c.name(), ""));
       case ClusterVolumeChange.SetReplicas c -> Stream.of(c.volume());
+      case ClusterVolumeChange.SetHolders c -> Stream.of(c.volume());
       case ClusterVolumeChange.RequireTags c -> Stream.of(c.volume());
       case ClusterVolumeChange.Delete c -> Stream.of(c.volume());
       case ClusterVolumeChange.Snapshot c ->
@@ -104,6 +107,7 @@ public final class VolumeChangeHandler {
           ClusterVolumeChange.Grow _,
           ClusterVolumeChange.RequireTags _,
           ClusterVolumeChange.SetReplicas _,
+          ClusterVolumeChange.SetHolders _,
           ClusterVolumeChange.Rollback _,
           ClusterVolumeChange.Update _,
           ClusterVolumeChange.Delete _ -> {}
@@ -146,8 +150,9 @@ public final class VolumeChangeHandler {
       case ClusterVolumeChange.Update c -> update(c);
       case ClusterVolumeChange.RequireTags c -> requireTags(c);
       case ClusterVolumeChange.SetReplicas c -> setReplicas(c);
+      case ClusterVolumeChange.SetHolders c -> setHolders(c);
       case ClusterVolumeChange.Delete c ->
-          transaction.remove(requireUnused(tables.volume(c.volume())));
+          transaction.remove(requireUnused(tables.volume(c.volume()), false));
       case ClusterVolumeChange.Snapshot c -> {
         for (var each : c.snapshots()) {
           snapshot(each);
@@ -243,7 +248,7 @@ public final class VolumeChangeHandler {
   }
 
   private void rollBack(ClusterVolumeChange.Rollback change) throws ClusterException {
-    var row = requireUnused(requireWritable(change.volume()));
+    var row = requireUnused(requireWritable(change.volume()), true);
     var source = requireNotTrashed(change.snapshot());
     if (!source.volume.snapshot() || source.lineage != row.lineage) {
       throw invalid(
@@ -269,16 +274,17 @@ public final class VolumeChangeHandler {
     boolean trashed = Objects.requireNonNullElse(change.trashed(), old.trashed());
     boolean frozen = Objects.requireNonNullElse(change.frozen(), old.snapshot());
     if (!name.equals(old.name())) {
+      requireNoHolder(row, false);
       requireAvailableName(name);
     }
     if (old.snapshot() && !frozen) {
       throw invalid(row + " cannot become writable; clone it instead");
     }
     if (trashed && !old.trashed()) {
-      requireUnused(row);
+      requireUnused(row, false);
     }
     if (frozen && !old.snapshot()) {
-      transaction.share(requireDrained(requireUnused(row)));
+      transaction.share(requireDrained(requireUnused(row, false)));
     }
     var tags = new TreeSet<>(old.tags());
     tags.addAll(change.addTags());
@@ -335,6 +341,29 @@ public final class VolumeChangeHandler {
       throw new ClusterException(
           Code.STALE,
           "the tags of " + row + " were modified concurrently; check them and try again");
+    }
+  }
+
+  private void setHolders(ClusterVolumeChange.SetHolders change) throws ClusterException {
+    var row = requireNotTrashed(change.volume());
+    if (!row.holders().equals(change.expected())) {
+      throw new ClusterException(
+          Code.STALE, "the holders of " + row + " have just changed; check them and try again");
+    }
+    transaction.setHolders(row, change.next());
+  }
+
+  /// Ignores the holders in tags, as the masters that wrote older log entries did.
+  private void requireNoHolder(ClusterVolumeRow row, boolean keepsName) throws ClusterException {
+    var holders = validationMode == ValidationMode.FORCED ? VolumeHolders.NONE : row.storedHolders;
+    try {
+      if (keepsName) {
+        holders.requireUnused(row.volume.name());
+      } else {
+        holders.requireEmpty(row.volume.name());
+      }
+    } catch (StorageException e) {
+      throw new ClusterException(Code.REFUSED, String.valueOf(e.getMessage()));
     }
   }
 
@@ -416,7 +445,9 @@ public final class VolumeChangeHandler {
     return row;
   }
 
-  private ClusterVolumeRow requireUnused(ClusterVolumeRow row) throws ClusterException {
+  private ClusterVolumeRow requireUnused(ClusterVolumeRow row, boolean keepsName)
+      throws ClusterException {
+    requireNoHolder(row, keepsName);
     if (validationMode != ValidationMode.FORCED) {
       new LeaseCommandHandler(tables).requireUnused(row);
     }

@@ -1,5 +1,7 @@
 package io.lumeo.cluster.metadata.rules;
 
+import io.lumeo.block.holder.LegacyHolderTags;
+import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.cluster.metadata.VolumeMetadata;
 import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
@@ -86,6 +88,18 @@ public final class VolumeTransaction {
     long before = row.branch;
     row.branch = tables.nextCommandIndex();
     undoLog.push(() -> row.branch = before);
+  }
+
+  void setHolders(ClusterVolumeRow row, VolumeHolders holders) {
+    var before = row.storedHolders;
+    var tags = LegacyHolderTags.retain(row.volume.tags(), holders.entries());
+    if (!tags.equals(row.volume.tags())) {
+      updateMetadata(row, row.volume.withTags(tags));
+    }
+    var tagged = LegacyHolderTags.in(tags);
+    row.storedHolders =
+        new VolumeHolders(holders.version(), holders.select(it -> !tagged.contains(it)));
+    undoLog.push(() -> row.storedHolders = before);
   }
 
   /// Replaces a volume's attributes and keeps its extent table.

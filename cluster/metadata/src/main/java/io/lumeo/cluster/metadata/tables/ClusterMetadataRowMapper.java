@@ -1,5 +1,6 @@
 package io.lumeo.cluster.metadata.tables;
 
+import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.ExtentProvisioningType;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
@@ -51,7 +52,8 @@ public final class ClusterMetadataRowMapper {
         row.mappedBytes,
         debtBytes,
         holder == null ? null : holder.gateway(),
-        fewest);
+        fewest,
+        row.holders().equals(VolumeHolders.NONE) ? null : row.holders());
   }
 
   public ExtentMapEntry slot(ClusterVolumeRow row, int index) {

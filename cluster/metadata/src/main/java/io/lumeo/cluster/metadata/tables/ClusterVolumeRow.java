@@ -1,9 +1,12 @@
 package io.lumeo.cluster.metadata.tables;
 
+import io.lumeo.block.holder.LegacyHolderTags;
+import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.cluster.metadata.VolumeMetadata;
 import java.util.BitSet;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /// The mutable state of a [VolumeMetadata]: its extent table, and its sizes as of the last scan.
 public final class ClusterVolumeRow {
@@ -37,6 +40,9 @@ public final class ClusterVolumeRow {
   /// The command index of the last rollback, or 0.
   public long branch;
 
+  /// Excludes those in [LegacyHolderTags], which gateways of protocol 1.2 still read and write.
+  public VolumeHolders storedHolders = VolumeHolders.NONE;
+
   public ClusterVolumeRow(VolumeMetadata volume, VolumeLineage lineage) {
     this.volume = volume;
     this.lineage = lineage;
@@ -49,6 +55,16 @@ public final class ClusterVolumeRow {
 
   public String uuid() {
     return volume.uuid();
+  }
+
+  /// All its holders.
+  public VolumeHolders holders() {
+    var tagged = LegacyHolderTags.in(volume.tags());
+    return tagged.isEmpty()
+        ? storedHolders
+        : new VolumeHolders(
+            storedHolders.version(),
+            Stream.concat(tagged.stream(), storedHolders.entries().stream()).toList());
   }
 
   @Override

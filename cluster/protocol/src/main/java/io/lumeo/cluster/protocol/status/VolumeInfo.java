@@ -1,6 +1,9 @@
 package io.lumeo.cluster.protocol.status;
 
+import io.lumeo.block.holder.LegacyHolderTags;
+import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
+import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
@@ -17,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// @param debtBytes the space that a thick volume could not reserve during copy-on-write
 /// @param gateway the lease holder, or null
 /// @param fewestReplicas the lowest number of current replicas up among its extents
+/// @param holders null if it never had one, or from a master before protocol 1.3
 public record VolumeInfo(
     String uuid,
     String name,
@@ -32,7 +36,13 @@ public record VolumeInfo(
     long mappedBytes,
     long debtBytes,
     @Nullable String gateway,
-    int fewestReplicas) {
+    int fewestReplicas,
+    @OmitIfNull @Nullable VolumeHolders holders) {
+
+  /// Its holders, never null.
+  public VolumeHolders holdersOrNone() {
+    return holders == null ? new VolumeHolders(0, LegacyHolderTags.in(tags)) : holders;
+  }
 
   /// Whether these tags mark an incomplete copy from another system. Gateways do not serve such a
   /// volume; only the copying command attaches it.

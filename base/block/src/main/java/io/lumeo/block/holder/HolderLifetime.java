@@ -1,0 +1,99 @@
+package io.lumeo.block.holder;
+
+import io.lumeo.block.linux.PeerProcess;
+import java.io.IOException;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/// The evidence by which a host can prove that one of its own clients is gone.
+///
+/// @param boot the kernel's boot ID
+/// @param scope the inode of the namespace in which `pid` is valid, or the device of the parent of
+///   `directory`
+/// @param pid 0 if there is no known process
+/// @param startTicks distinguishes processes with the same ID; 0 if `/proc` hides it
+/// @param directory exists as long as the client; or empty
+public record HolderLifetime(String boot, long scope, long pid, long startTicks, String directory) {
+  /// The index of `starttime` after the command name. See `proc_pid_stat(5)`.
+  private static final int START_FIELD = 19;
+
+  /// The lifetime of the process at the other end of a local socket, or else of this boot.
+  ///
+  /// @throws IOException if the socket is closed or `/proc` is unreadable
+  public static HolderLifetime ofPeer(SocketChannel socket) throws IOException {
+    return ofProcess(PeerProcess.pidOf(socket));
+  }
+
+  /// The lifetime of a running process.
+  ///
+  /// @throws IOException if `/proc` is unreadable
+  public static HolderLifetime ofProcess(long pid) throws IOException {
+    return new HolderLifetime(
+        currentBoot(),
+        pidNamespace(),
+        pid,
+        status(pid).map(fields -> Long.valueOf(fields.get(START_FIELD))).orElse(0L),
+        "");
+  }
+
+  /// The lifetime of an existing directory, at most until a reboot.
+  ///
+  /// @throws IOException if its parent or `/proc` is unreadable
+  public static HolderLifetime ofDirectory(Path directory) throws IOException {
+    return new HolderLifetime(currentBoot(), parentDevice(directory), 0, 0, directory.toString());
+  }
+
+  /// Whether the client is certainly gone. Whatever cannot be seen from here counts as alive.
+  ///
+  /// @param isOwnHost whether the client is known to have run on this host, so that another boot ID
+  ///   means a reboot
+  public boolean hasEnded(boolean isOwnHost) {
+    try {
+      if (!boot.equals(currentBoot())) {
+        return isOwnHost;
+      }
+      if (!directory.isEmpty()) {
+        return parentDevice(Path.of(directory)) == scope && Files.notExists(Path.of(directory));
+      }
+      return pid > 0
+          && pidNamespace() == scope
+          && status(pid).map(this::isZombieOrSuccessor).orElseGet(() -> !PeerProcess.exists(pid));
+    } catch (IOException | InvalidPathException _) {
+      return false;
+    }
+  }
+
+  private boolean isZombieOrSuccessor(List<String> status) {
+    return status.getFirst().equals("Z")
+        || (startTicks != 0 && startTicks != Long.parseLong(status.get(START_FIELD)));
+  }
+
+  /// Empty if the process is gone or hidden.
+  private static Optional<List<String>> status(long pid) {
+    try {
+      var text = Files.readString(Path.of("/proc/" + pid, "stat"), StandardCharsets.ISO_8859_1);
+      return Optional.of(List.of(text.substring(text.lastIndexOf(')') + 2).split(" ", -1)));
+    } catch (IOException _) {
+      return Optional.empty();
+    }
+  }
+
+  private static String currentBoot() throws IOException {
+    return Files.readAllLines(Path.of("/proc/sys/kernel/random/boot_id")).getFirst();
+  }
+
+  /// A kernel without PID namespaces has no such file.
+  private static long pidNamespace() throws IOException {
+    var namespace = Path.of("/proc/self/ns/pid");
+    return Files.exists(namespace) ? (long) Files.getAttribute(namespace, "unix:ino") : 0;
+  }
+
+  private static long parentDevice(Path directory) throws IOException {
+    return (long) Files.getAttribute(directory.resolveSibling(""), "unix:dev");
+  }
+}

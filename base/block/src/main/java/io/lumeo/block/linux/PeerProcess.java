@@ -1,0 +1,64 @@
+package io.lumeo.block.linux;
+
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.MemorySegment;
+import java.lang.invoke.MethodHandle;
+import java.nio.channels.ClosedChannelException;
+import java.nio.channels.SocketChannel;
+
+/// Finds the process at the other end of a Unix socket. See `unix(7)`. Thread-safe.
+@SuppressWarnings("restricted")
+public final class PeerProcess {
+  private static final int SOL_SOCKET = 1;
+  private static final int SO_PEERCRED = 17;
+  private static final int ESRCH = 3;
+  private static final MemorySegment KILL = LinuxSyscalls.find("kill");
+  private static final MethodHandle GETSOCKOPT =
+      Linker.nativeLinker()
+          .downcallHandle(
+              LinuxSyscalls.find("getsockopt"),
+              FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, ADDRESS));
+
+  private PeerProcess() {}
+
+  /// Returns the ID of the process that connected; 0 for TCP, or if it is outside this PID
+  /// namespace.
+  ///
+  /// @throws IOException if the socket is closed
+  public static long pidOf(SocketChannel socket) throws IOException {
+    int descriptor = descriptorOf(socket);
+    try (var arena = Arena.ofConfined()) {
+      var credentials = arena.allocate(JAVA_INT, 3);
+      var length = arena.allocateFrom(JAVA_INT, (int) credentials.byteSize());
+      if ((int) GETSOCKOPT.invokeExact(descriptor, SOL_SOCKET, SO_PEERCRED, credentials, length)
+              == 0
+          && socket.isOpen()) {
+        return credentials.get(JAVA_INT, 0);
+      }
+    } catch (Throwable e) {
+      throw LinuxSyscalls.propagate(e);
+    }
+    throw new ClosedChannelException();
+  }
+
+  /// Whether a process has this positive ID, even one that `/proc` hides.
+  public static boolean exists(long pid) {
+    return LinuxSyscalls.call(KILL, pid, 0, 0, 0) != -ESRCH;
+  }
+
+  private static int descriptorOf(SocketChannel socket) {
+    try {
+      return (int) Class.forName("sun.nio.ch.SelChImpl").getMethod("getFDVal").invoke(socket);
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError(
+          "cannot identify a client; start Java with --add-exports=java.base/sun.nio.ch=ALL-UNNAMED",
+          e);
+    }
+  }
+}

@@ -1,0 +1,60 @@
+package io.lumeo.nbd;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.block.holder.VolumeHolder;
+import org.jspecify.annotations.Nullable;
+
+/// A request of a Lumeo client that is not I/O. It is sent as the option [#OPTION], because a
+/// remote machine has no other channel to the server.
+///
+/// @param export the name or UUID of a volume; only the UUID for [Operation#RELEASE] and
+///   [Operation#CHECK]
+/// @param holder the attachment; null for [Operation#IDENTIFY] and [Operation#REFRESH]. The server
+///   sets its client and gateway
+public record NbdControlRequest(Operation operation, String export, @Nullable VolumeHolder holder) {
+  /// The number of the option and of its reply: `LUM` and 1. Other servers answer that it is
+  /// unsupported.
+  public static final int OPTION = 0x4c55_4d01;
+
+  /// The action of a request.
+  public enum Operation {
+    /// Only replies. A volume that is not granted counts as unknown, so that a client can tell a
+    /// revocation from a temporary refusal.
+    IDENTIFY,
+    /// Disconnects the guests that know a smaller size. NBD tells the size only in the handshake.
+    REFRESH,
+    /// Records the holder.
+    ATTACH,
+    /// Also detaches any writer by force, except a node or one on a server's own host.
+    TAKE_OVER,
+    /// Removes the holder, if it is recorded.
+    RELEASE,
+    /// Fails as for an unknown volume unless the holder is recorded.
+    CHECK
+  }
+
+  /// The volume of a successful request.
+  ///
+  /// @param sizeBytes 0 after [Operation#RELEASE] and [Operation#CHECK], which do not open it
+  public record ControlReply(String uuid, long sizeBytes) {}
+
+  /// Three lines: the operation, the [holder][VolumeHolder#encode] and the export.
+  public String encode() {
+    return operation + "\n" + (holder == null ? "" : holder.encode()) + "\n" + export;
+  }
+
+  /// Parses the result of [#encode].
+  ///
+  /// @throws StorageException.Unsupported if it is malformed
+  public static NbdControlRequest decode(String text) throws StorageException {
+    var lines = text.split("\n", 3);
+    try {
+      return new NbdControlRequest(
+          Operation.valueOf(lines[0]),
+          lines[2],
+          lines[1].isEmpty() ? null : VolumeHolder.decode(lines[1]));
+    } catch (IllegalArgumentException | IndexOutOfBoundsException _) {
+      throw new StorageException.Unsupported("the request is malformed, or needs a newer server");
+    }
+  }
+}

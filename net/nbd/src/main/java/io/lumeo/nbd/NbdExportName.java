@@ -1,0 +1,43 @@
+package io.lumeo.nbd;
+
+import java.util.regex.Pattern;
+
+/// An export name: `[shared/][trim-zeroes/][reconnect/]VOLUME[#HOLDER]`. QEMU and the kernel can
+/// set nothing but the name, so it has the options of a connection.
+///
+/// @param holder the ID of a recorded attachment, or empty. All I/O fails without that record
+public record NbdExportName(
+    boolean shared, boolean trimZeroes, boolean reconnects, String volume, String holder) {
+  /// Writes beside other connections.
+  public static final String SHARED = "shared/";
+
+  /// For a guest: a client that reconnects, and then assumes that nobody else has written and that
+  /// all its completed writes are there.
+  public static final String RECONNECT = "reconnect/";
+
+  /// Makes a trimmed range read as zeroes.
+  private static final String TRIM_ZEROES = "trim-zeroes/";
+
+  private static final Pattern SYNTAX =
+      Pattern.compile("(?s)(%s)?(%s)?(%s)?([^#]*)#?(.*)".formatted(SHARED, TRIM_ZEROES, RECONNECT));
+
+  /// Parses any text.
+  public static NbdExportName parse(String text) {
+    var parts = SYNTAX.matcher(text).results().findFirst().orElseThrow();
+    return new NbdExportName(
+        parts.group(1) != null,
+        parts.group(2) != null,
+        parts.group(3) != null,
+        parts.group(4),
+        parts.group(5));
+  }
+
+  @Override
+  public String toString() {
+    return (shared ? SHARED : "")
+        + (trimZeroes ? TRIM_ZEROES : "")
+        + (reconnects ? RECONNECT : "")
+        + volume
+        + (holder.isEmpty() ? "" : "#" + holder);
+  }
+}

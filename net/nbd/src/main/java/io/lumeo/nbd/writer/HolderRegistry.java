@@ -1,0 +1,177 @@
+package io.lumeo.nbd.writer;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.block.TokenBucket;
+import io.lumeo.block.holder.VolumeHolder;
+import io.lumeo.nbd.NbdExport;
+import io.lumeo.nbd.NbdExportName;
+import io.lumeo.nbd.NbdHolderStore;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+
+/// Enforces the holders of all volumes of one server. See `docs/design/holders.md`. Thread-safe.
+public final class HolderRegistry implements AutoCloseable {
+  private static final System.Logger LOG = System.getLogger(HolderRegistry.class.getName());
+  private static final long SWEEP_MILLIS = 250;
+  private static final int SECONDS_PER_READER = 10;
+  private static final Duration READER_BURST = Duration.ofMinutes(3);
+
+  private final Map<String, VolumeArbiter> arbiters = new ConcurrentHashMap<>();
+  private final Map<String, Integer> users = new HashMap<>(); // guarded by this
+  private final Map<String, TokenBucket> readerRates = new HashMap<>(); // guarded by this
+  private final CountDownLatch closed = new CountDownLatch(1);
+  private final NbdHolderStore store;
+  private final Duration grace;
+  private volatile boolean isLoaded;
+
+  /// @param grace how long a second writer waits for the first to leave
+  public HolderRegistry(NbdHolderStore store, Duration grace) {
+    this.store = store;
+    this.grace = grace;
+  }
+
+  /// Calls [#sweep] four times a second, until it is closed.
+  public void start() {
+    Thread.ofVirtual()
+        .name("nbd-holders")
+        .start(() -> {
+          try {
+            while (!closed.await(SWEEP_MILLIS, TimeUnit.MILLISECONDS)) {
+              sweep();
+            }
+          } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+          }
+        });
+  }
+
+  /// Registers a connection that enters the transmission phase.
+  ///
+  /// @param isGuest whether it gets a guest's entry
+  /// @throws IOException if the store is unreachable
+  public HolderConnection connect(
+      NbdExport export, NbdExportName name, boolean isGuest, NbdPeer peer) throws IOException {
+    var uuid = export.contentId().orElseThrow().uuid();
+    var arbiter = retain(uuid);
+    try {
+      var connection =
+          new HolderConnection(
+              export, name, isGuest && !export.readOnly(), peer, arbiter, () -> unretain(uuid));
+      arbiter.join(connection);
+      return connection;
+    } catch (IOException | RuntimeException e) {
+      unretain(uuid);
+      throw e;
+    }
+  }
+
+  /// Records an attachment.
+  ///
+  /// @throws StorageException.Busy if the volume has another writer
+  public void attach(NbdExport export, VolumeHolder requested, NbdPeer peer, boolean takesOver)
+      throws IOException {
+    var uuid = export.contentId().orElseThrow().uuid();
+    var wanted = peer.asAttachment(requested, store.gateway());
+    if (wanted.mayWrite() && export.readOnly()) {
+      throw new StorageException.ReadOnly(
+          "'%s' is read-only for this client; attach it read-only".formatted(export.name()));
+    }
+    if (!wanted.mayWrite() && !peer.isTrusted()) {
+      chargeReader(uuid, peer.client());
+    }
+    try {
+      retain(uuid).attach(export, wanted, peer, takesOver && wanted.mayWrite());
+    } finally {
+      unretain(uuid);
+    }
+  }
+
+  /// Removes one of a peer's attachments, if it exists.
+  ///
+  /// @throws IOException if the store is unreachable
+  public void release(String uuid, String id, NbdPeer peer) throws IOException {
+    try {
+      retain(uuid).release(it -> it.id().equals(id) && peer.owns(it));
+    } finally {
+      unretain(uuid);
+    }
+  }
+
+  /// Whether a peer has an attachment with this ID.
+  ///
+  /// @throws IOException if the store is unreachable
+  public boolean isAttached(String uuid, String id, NbdPeer peer) throws IOException {
+    return store.read(uuid).find(id).filter(peer::owns).isPresent();
+  }
+
+  /// Removes the holders of this host that are gone, and disconnects detached ones. The next call
+  /// repeats what fails.
+  public void sweep() {
+    try {
+      arbiters.forEach((uuid, arbiter) -> {
+        arbiter.sweep();
+        forgetIfIdle(uuid);
+      });
+      if (!isLoaded) {
+        load();
+        isLoaded = true;
+      }
+    } catch (IOException | RuntimeException e) {
+      LOG.log(e instanceof IOException ? Level.DEBUG : Level.ERROR, "Cannot check the holders", e);
+    }
+  }
+
+  @Override
+  public void close() {
+    closed.countDown();
+  }
+
+  private void load() throws IOException {
+    for (var volume : store.list().entrySet()) {
+      if (!volume.getValue().select(it -> it.gateway().equals(store.gateway())).isEmpty()) {
+        try {
+          retain(volume.getKey()).release(_ -> false);
+        } finally {
+          unretain(volume.getKey());
+        }
+      }
+    }
+  }
+
+  private synchronized VolumeArbiter retain(String uuid) {
+    users.merge(uuid, 1, Integer::sum);
+    return arbiters.computeIfAbsent(uuid, _ -> new VolumeArbiter(uuid, store, grace));
+  }
+
+  private synchronized void unretain(String uuid) {
+    users.computeIfPresent(uuid, (_, count) -> count == 1 ? null : count - 1);
+    forgetIfIdle(uuid);
+  }
+
+  private synchronized void forgetIfIdle(String uuid) {
+    arbiters.computeIfPresent(
+        uuid, (_, it) -> users.containsKey(uuid) || it.needsSweeps() ? it : null);
+  }
+
+  /// Limits the metadata writes that a client can cause without write access.
+  private synchronized void chargeReader(String uuid, String client) throws StorageException {
+    long nowNanos = System.nanoTime();
+    readerRates.values().removeIf(it -> it.isFull(nowNanos));
+    var bucket =
+        readerRates.computeIfAbsent(
+            uuid + "/" + client,
+            _ -> new TokenBucket(1, READER_BURST, nowNanos - READER_BURST.toNanos()));
+    if (bucket.reserve(0, nowNanos) > 0) {
+      throw new StorageException.Busy(
+          "client %s attaches this volume too often; try again in %d s"
+              .formatted(client, SECONDS_PER_READER));
+    }
+    var _ = bucket.reserve(SECONDS_PER_READER, nowNanos);
+  }
+}

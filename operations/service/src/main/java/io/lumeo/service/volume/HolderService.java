@@ -1,0 +1,116 @@
+package io.lumeo.service.volume;
+
+import io.lumeo.block.holder.VolumeHolder;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.ChangeSetResult;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.service.change.ChangeRunner;
+import io.lumeo.service.change.ChangeSet;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.plan.Change;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Takes volumes from their holders by force, and reserves them for Kubernetes nodes.
+public record HolderService(ServiceContext context) {
+  /// Detaches one holder. All its I/O fails from then on, and a guest stays blocked until its
+  /// process ends or [#unblock] is called.
+  ///
+  /// @param client as for [VolumeHolder#matches]; null for the only holder, or the writer among
+  ///   guests
+  /// @throws StorageSystemException unless exactly one holder matches
+  /// @throws IOException if the configuration or the audit log is inaccessible
+  public ChangeSetResult detach(VolumeLookup ref, @Nullable String client)
+      throws StorageSystemException, IOException {
+    return update(ref, Change.HolderAction.DETACH, client);
+  }
+
+  /// Removes one blocklist entry.
+  ///
+  /// @param client as for [#detach]
+  /// @throws StorageSystemException unless exactly one blocked guest matches
+  /// @throws IOException if the configuration or the audit log is inaccessible
+  public ChangeSetResult unblock(VolumeLookup ref, @Nullable String client)
+      throws StorageSystemException, IOException {
+    return update(ref, Change.HolderAction.UNBLOCK, client);
+  }
+
+  /// Reserves a volume for attachments through one gateway, until that node is detached.
+  ///
+  /// @throws StorageSystemException.Busy if it has another writer
+  /// @throws IOException if the configuration or the audit log is inaccessible
+  public void publish(VolumeLookup ref, String node) throws StorageSystemException, IOException {
+    ChangeRunner.run(
+        context,
+        ref.address().system(),
+        names ->
+            ChangeSet.of(
+                new Change.UpdateHolders(
+                    ref.resolve(names).uuid(), Change.HolderAction.PUBLISH, List.of(node))));
+  }
+
+  private ChangeSetResult update(
+      VolumeLookup ref, Change.HolderAction action, @Nullable String client)
+      throws StorageSystemException, IOException {
+    return ChangeRunner.run(
+        context,
+        ref.address().system(),
+        names -> {
+          var volume = ref.resolve(names);
+          boolean unblocks = action == Change.HolderAction.UNBLOCK;
+          var selected = select(volume, unblocks, client);
+          var first = selected.getFirst();
+          var summary =
+              unblocks
+                  ? "%2$s may use '%1$s' again"
+                  : "'%s' is detached from %s, whose I/O now fails";
+          boolean staysBlocked =
+              !unblocks
+                  && first.kind() == VolumeHolder.Kind.GUEST
+                  && (first.lifetime() == null || first.lifetime().pid() == 0);
+          return ChangeSet.of(
+                  new Change.UpdateHolders(
+                      volume.uuid(), action, selected.stream().map(VolumeHolder::id).toList()))
+              .withSummary(
+                  summary.formatted(volume.name(), first.name())
+                      + (staysBlocked
+                          ? "; when its guest has stopped, run '%s --unblock'"
+                              .formatted(RemedyAction.DETACH_VOLUME.of(volume.name()).command())
+                          : ""));
+        });
+  }
+
+  private static List<VolumeHolder> select(Volume volume, boolean blocked, @Nullable String client)
+      throws StorageSystemException {
+    var found =
+        volume.holders().stream()
+            .filter(it ->
+                (it.access() == VolumeHolder.Access.BLOCKED) == blocked
+                    && (client == null || it.matches(client)))
+            .toList();
+    var writers = found.stream().filter(it -> it.access() == VolumeHolder.Access.WRITER).toList();
+    if (client == null
+        && !writers.isEmpty()
+        && found.stream().allMatch(it -> it.kind() == VolumeHolder.Kind.GUEST)) {
+      return writers;
+    }
+    if (found.isEmpty()) {
+      throw new StorageSystemException.NotFound(
+          "'%s' has no %s%s; its details list the holders"
+              .formatted(
+                  volume.name(),
+                  blocked ? "blocked guest" : "holder",
+                  client == null ? "" : " " + HumanFormat.sanitize(client)));
+    }
+    var names = found.stream().map(VolumeHolder::name).distinct().toList();
+    if (names.size() > 1) {
+      throw new StorageSystemException.InvalidArgument(
+          "'%s' has the holders %s; select one with --client"
+              .formatted(volume.name(), String.join(", ", names)));
+    }
+    return found;
+  }
+}

@@ -1,0 +1,224 @@
+package io.lumeo.compatibility.vm;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.compatibility.LumeoUpProcess;
+import io.lumeo.nbd.NbdControlRequest;
+import io.lumeo.nbd.client.NbdClient;
+import io.lumeo.nbd.protocol.NbdProtocol;
+import io.lumeo.testing.ExternalTool;
+import io.lumeo.thin.volume.PoolFiles;
+import io.lumeo.thin.volume.ThinVolumeManager;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.UnixDomainSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The holders of a pool's volume, with QEMU's NBD client as the guest. `HolderModelTest` has the
+/// random sequences.
+@Tag("service")
+@Tag("nbd")
+@Tag("thin")
+class VolumeHoldersIT {
+  @TempDir Path directory;
+  private LumeoUpProcess server;
+
+  @BeforeEach
+  void start() {
+    server = LumeoUpProcess.in(directory.resolve("pool"));
+    lumeo("snapshot create vol0 s").expectSuccess();
+  }
+
+  @AfterEach
+  void stop() {
+    server.close();
+  }
+
+  /// Compare oVirt's paused guests that resume after their replacement has started
+  /// (ovirt-site#1530), and CloudStack#2472.
+  @Test
+  void onlyTheHolderWritesAcrossRestartsAndAFailover() throws IOException {
+    try (var first = new Guest("reconnect/vol0")) {
+      assertThat(first.write(1)).isTrue();
+      try (var second = new Guest("reconnect/vol0")) {
+        var mistaken =
+            CompletableFuture.supplyAsync(() -> second.write(2), Thread::startVirtualThread);
+        await().until(() -> first.write(1) && mistaken.isDone());
+        assertThat(mistaken.join()).isFalse();
+        restart();
+
+        assertThat(second.write(2)).isFalse();
+        for (var change :
+            List.of("snapshot rollback vol0@s -y", "volume rename vol0 w", "volume attach vol0")) {
+          assertThat(lumeo(change).expectExit(7).stderr())
+              .contains("/%d (guest)".formatted(first.process.pid()));
+        }
+      }
+
+      lumeo("volume detach vol0 --force").expectSuccess();
+      try (var successor = new Guest("reconnect/vol0")) {
+        assertThat(successor.write(3)).isTrue();
+      }
+      restart();
+      assertThat(first.write(4)).isFalse();
+      assertThat(lumeo("volume show vol0").stdout()).contains("(guest, blocked)");
+      assertThat(lumeo("volume rename vol0 w").expectExit(7).stderr()).contains("--unblock");
+    }
+
+    ExternalTool.named("qemu-io")
+        .run("-f", "raw", "-c", "read -P 3 0 4k", uri("vol0"))
+        .expectSuccess();
+    assertThat(lumeo("volume detach vol0 --force").exit()).isEqualTo(3);
+    assertThat(lumeo("audit list").stdout()).contains("volume.holders", "volume.detach");
+  }
+
+  /// Compare CloudStack#2722 and KubeVirt#6906, where a stale lock keeps a guest from starting.
+  @Test
+  void aKilledGuestRestartsAtOnceEvenIfTheServerWasDown() throws IOException {
+    try (var _ = new Guest("reconnect/vol0")) {
+      server.kill();
+    }
+    lumeo("snapshot rollback vol0@s -y").expectSuccess();
+    server = server.restart();
+
+    for (int round = 0; round < 2; round++) {
+      try (var guest = new Guest("reconnect/vol0")) {
+        assertThat(guest.write(round)).isTrue();
+      }
+    }
+  }
+
+  @Test
+  void theMountsOfThePreviousReleaseKeepTheirVolumeButAQueryCreatesNone() throws IOException {
+    server.stop();
+    try (var pool = ThinVolumeManager.open(PoolFiles.in(directory.resolve("pool")), null)) {
+      pool.relabel(pool.get("vol0").id(), "vol0", Set.of("lumeo.attached-by=1:m:rw:local@one"));
+    }
+    server = server.restart();
+    try (var remote = new Guest("attached/1:m:rw:one/trim-zeroes/generation/0/reconnect/vol0")) {
+      query("take-over/2:n:rw:two/vol0");
+      assertThat(remote.write(1)).isTrue();
+      NbdClient.connect(socket(), "detach/1:m:rw:one/vol0").close();
+      assertThat(remote.write(1)).isFalse();
+    }
+
+    try (var local = new Guest("exclusive/7/generation/0/reconnect/vol0")) {
+      restart();
+      lumeo("snapshot rollback vol0@s -y").expectExit(7);
+      assertThat(local.write(2)).isTrue();
+    }
+  }
+
+  /// A copy of the pool stands for the victim, because an attacker's server can report any UUID.
+  @Test
+  void aRedirectedSocketGivesAMountNoAccessToAnotherPool() throws IOException {
+    var victim = directory.resolve("victim");
+    var device = lumeo("volume attach vol0").expectSuccess().stdout().strip();
+    try {
+      server.stop();
+      ExternalTool.named("cp").run("-a", directory.resolve("pool"), victim).expectSuccess();
+      try (var _ = LumeoUpProcess.in(victim)) {
+        Files.createSymbolicLink(socket().getPath(), victim.resolve("nbd.sock"));
+
+        ExternalTool.named("dd")
+            .run("if=" + device, "of=/dev/null", "bs=4k", "skip=999", "count=1", "iflag=direct")
+            .expectExit(1);
+        var request = new NbdControlRequest(NbdControlRequest.Operation.IDENTIFY, "vol0", null);
+        assertThatThrownBy(() -> NbdClient.control(socket(), request, null, "nobody"))
+            .hasMessageContaining("is served by user root");
+      }
+    } finally {
+      lumeo("volume detach --force " + device).expectSuccess();
+    }
+  }
+
+  /// Sends `NBD_OPT_INFO` and `NBD_OPT_ABORT`.
+  private void query(String export) throws IOException {
+    var name = export.getBytes(StandardCharsets.UTF_8);
+    var request = ByteBuffer.allocate(1024).putInt(1);
+    request
+        .putLong(NbdProtocol.IHAVEOPT)
+        .putInt(NbdProtocol.OPT_INFO)
+        .putInt(name.length + 6)
+        .putInt(name.length)
+        .put(name)
+        .putShort((short) 0);
+    request.putLong(NbdProtocol.IHAVEOPT).putInt(NbdProtocol.OPT_ABORT).putInt(0);
+    try (var channel = SocketChannel.open(socket())) {
+      channel.write(request.flip());
+      assertThat(Channels.newInputStream(channel).readAllBytes()).hasSizeGreaterThan(100);
+    }
+  }
+
+  private void restart() throws IOException {
+    server.kill();
+    server = server.restart();
+  }
+
+  private ExternalTool.Result lumeo(String line) {
+    return server.run((Object[]) line.split(" ", -1));
+  }
+
+  private UnixDomainSocketAddress socket() {
+    return UnixDomainSocketAddress.of(directory.resolve("pool/nbd.sock"));
+  }
+
+  private String uri(String export) {
+    return "nbd+unix:///%s?socket=%s".formatted(export, socket().getPath());
+  }
+
+  /// An interactive `qemu-io`. Closing kills it.
+  private final class Guest implements AutoCloseable {
+    final Process process;
+
+    Guest(String export) throws IOException {
+      process =
+          new ProcessBuilder(
+                  "qemu-io",
+                  "--image-opts",
+                  "driver=nbd,reconnect-delay=600,path=%s,export=%s"
+                      .formatted(socket().getPath(), export))
+              .redirectErrorStream(true)
+              .start();
+      run("length");
+    }
+
+    boolean write(int value) {
+      return run("write -P %d 0 4k".formatted(value)).contains("wrote");
+    }
+
+    private String run(String command) {
+      try {
+        process.outputWriter().append(command).append('\n').flush();
+        return process
+            .inputReader()
+            .lines()
+            .filter(line -> line.contains("qemu-io>"))
+            .findFirst()
+            .orElseThrow();
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+
+    @Override
+    public void close() {
+      process.destroyForcibly().onExit().join();
+    }
+  }
+}
