@@ -26,10 +26,13 @@ module io.lumeo.service {
   exports io.lumeo.service.client;
   exports io.lumeo.service.cluster;
   exports io.lumeo.service.config;
+  exports io.lumeo.service.device;
+  exports io.lumeo.service.environment;
   exports io.lumeo.service.inventory;
   exports io.lumeo.service.local;
   exports io.lumeo.service.monitoring;
   exports io.lumeo.service.mount;
+  exports io.lumeo.service.move;
   exports io.lumeo.service.policy;
   exports io.lumeo.service.pool;
   exports io.lumeo.service.server;

@@ -1,6 +1,6 @@
 package io.lumeo.cli;
 
-import io.lumeo.service.local.PoolPaths;
+import io.lumeo.service.environment.PoolPaths;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;

@@ -2,10 +2,10 @@ package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.service.local.EnvironmentVariables;
-import io.lumeo.service.local.PoolDirectoryLocator;
-import io.lumeo.service.local.PoolLocation;
-import io.lumeo.service.local.StorageSystemSelector;
+import io.lumeo.service.environment.EnvironmentVariables;
+import io.lumeo.service.environment.PoolDirectoryLocator;
+import io.lumeo.service.environment.PoolLocation;
+import io.lumeo.service.environment.StorageSystemSelector;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;

@@ -7,7 +7,7 @@ import io.lumeo.cli.CommandLineFixture.Outcome;
 import io.lumeo.cli.operations.CliCommandRegistry;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.config.PoolConfigFiles;
-import io.lumeo.service.local.ProcessEnvironment;
+import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.testing.MetadataFileCorruptor;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;

@@ -23,7 +23,7 @@ import io.lumeo.server.cluster.ClusterUpCommand;
 import io.lumeo.server.cluster.DatanodeVerifyCommand;
 import io.lumeo.server.cluster.RestoreDrillCommand;
 import io.lumeo.service.StopSignal;
-import io.lumeo.service.local.ProcessEnvironment;
+import io.lumeo.service.environment.ProcessEnvironment;
 import java.util.List;
 import java.util.stream.Stream;
 

@@ -14,7 +14,7 @@ import io.lumeo.service.client.OwnerAccessToken;
 import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.client.ServedPoolMarker;
 import io.lumeo.service.config.PoolConfigFiles;
-import io.lumeo.service.pool.ServedPoolMover;
+import io.lumeo.service.move.ServedPoolMover;
 import io.lumeo.service.server.ServedPoolService;
 import io.lumeo.service.server.StorageSystemRegistry;
 import io.lumeo.thin.volume.PoolFiles;

@@ -17,7 +17,7 @@ import io.lumeo.pools.NbdExportView;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolLockWaiter;
 import io.lumeo.service.client.RunningServerInfo;
-import io.lumeo.service.pool.PoolDirectoryMove;
+import io.lumeo.service.move.PoolDirectoryMove;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.thin.PoolEvent;
 import io.lumeo.thin.PoolMode;

@@ -4,7 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.pools.PoolFormatOptions;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.service.client.RunningServerInfo;
-import io.lumeo.service.mount.PoolReference;
+import io.lumeo.service.device.PoolReference;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;

@@ -2,10 +2,10 @@ package io.lumeo.server;
 
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.PoolLocationOptions;
-import io.lumeo.service.local.PoolDirectoryLocator;
-import io.lumeo.service.local.ProcessEnvironment;
-import io.lumeo.service.mount.RemoteAttachmentMonitor;
-import io.lumeo.service.mount.ShutdownUnmounter;
+import io.lumeo.service.device.RemoteAttachmentMonitor;
+import io.lumeo.service.device.ShutdownUnmounter;
+import io.lumeo.service.environment.PoolDirectoryLocator;
+import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.service.pool.PoolUnitService;
 import java.io.IOException;
 import java.nio.file.Path;

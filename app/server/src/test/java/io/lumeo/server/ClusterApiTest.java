@@ -9,7 +9,7 @@ import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.service.config.ConfigurationFile;
-import io.lumeo.service.local.ProcessEnvironment;
+import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.testing.Slow;
 import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.ByteArrayInputStream;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.HelpLayout;
 import io.lumeo.cli.LumeoCommand;
-import io.lumeo.service.local.ProcessEnvironment;
+import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.testing.Slow;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;

@@ -10,7 +10,7 @@ import io.lumeo.http.CallerIdentity;
 import io.lumeo.http.UserRole;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.rest.RequestAuditEvent;
-import io.lumeo.service.local.ProcessEnvironment;
+import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.testing.rig.SmallTmpfs;
 import java.io.IOException;

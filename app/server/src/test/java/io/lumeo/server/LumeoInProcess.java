@@ -4,7 +4,7 @@ import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.LumeoCommand;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.service.StopSignal;
-import io.lumeo.service.local.ProcessEnvironment;
+import io.lumeo.service.environment.ProcessEnvironment;
 import java.io.BufferedReader;
 import java.io.PrintWriter;
 import java.io.Reader;

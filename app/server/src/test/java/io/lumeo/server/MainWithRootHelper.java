@@ -3,8 +3,8 @@ package io.lumeo.server;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.helper.RootHelperClient;
-import io.lumeo.service.local.HostConnector;
-import io.lumeo.service.local.ProcessEnvironment;
+import io.lumeo.service.environment.HostConnector;
+import io.lumeo.service.environment.ProcessEnvironment;
 import java.nio.file.Path;
 
 /// Runs `lumeo` with LVM commands delegated to a root helper in the test, so that the simulated

@@ -9,7 +9,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.pools.ThinPoolView;
-import io.lumeo.service.local.ProcessEnvironment;
+import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.rig.SmallTmpfs;
 import java.io.IOException;

@@ -8,7 +8,7 @@ import io.lumeo.common.RetryWindow;
 import io.lumeo.common.json.Json;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.nbd.client.NbdClient;
-import io.lumeo.service.local.ProcessEnvironment;
+import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.FakeOidcProvider;
 import io.lumeo.testing.TestTimeouts;

@@ -1,14 +1,14 @@
 package io.lumeo.service;
 
 import io.lumeo.agent.ExclusiveSizeCache;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.monitoring.OnDemandMonitoring;
 import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.alerts.DisplayedHealthStatus;
 import io.lumeo.alerts.HealthOverview;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.service.local.ResolvedStorageSystem;
-import io.lumeo.service.local.StorageSystemSelector;
+import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystem;
@@ -23,6 +23,16 @@ import org.jspecify.annotations.Nullable;
 
 /// A storage system as lists and health checks read it.
 public interface ObservedSystem {
+  /// A system with the name, plan journal and locks that its agent uses. Changes made through
+  /// `setup` alone are not recorded.
+  ///
+  /// @param configuration empty if none covers the system
+  record ConfiguredSystem(ManagedHost setup, Optional<Configuration> configuration) {
+    /// Whether the configuration lists it among its hosts.
+    public boolean isListed() {
+      return configuration.filter(it -> it.hosts().contains(setup.settings())).isPresent();
+    }
+  }
 
   /// Its name in messages.
   String name();
@@ -61,7 +71,7 @@ public interface ObservedSystem {
   ///
   /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration or the state database cannot be accessed
-  ResolvedStorageSystem.ConfiguredSystem configured() throws StorageSystemException, IOException;
+  ConfiguredSystem configured() throws StorageSystemException, IOException;
 
   /// The configuration, if it has been read already.
   Optional<Configuration> loadedConfiguration();

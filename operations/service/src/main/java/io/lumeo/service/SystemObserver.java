@@ -1,8 +1,7 @@
 package io.lumeo.service;
 
 import io.lumeo.alerts.AlertDetails;
-import io.lumeo.service.local.StorageSystemSelector;
-import io.lumeo.service.monitoring.StorageSystemForecast;
+import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.lumeo.service;
 
+import io.lumeo.service.environment.ProcessEnvironment;
+import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.service.local.LocalServiceContext;
-import io.lumeo.service.local.ProcessEnvironment;
-import io.lumeo.service.local.StorageSystemSelector;
 import io.lumeo.service.snapshot.SnapshotService;
 import io.lumeo.service.snapshot.SnapshotSpec;
 import io.lumeo.service.volume.VolumeService;

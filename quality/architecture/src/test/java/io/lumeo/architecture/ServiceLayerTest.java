@@ -1,8 +1,10 @@
 package io.lumeo.architecture;
 
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaAccess;
+import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import io.lumeo.testing.Slow;
 import java.io.IOException;
@@ -137,6 +139,14 @@ class ServiceLayerTest {
     assertThat(descriptor)
         .filteredOn(line -> line.matches(" *requires.* io.lumeo.*"))
         .containsExactly("  requires transitive io.lumeo.service;");
+  }
+
+  @Test
+  void theServicePackagesFormNoCycle() {
+    var services =
+        ProductionCode.classes().that(JavaClass.Predicates.resideInAPackage("io.lumeo.service.."));
+
+    slices().matching("io.lumeo.(**)").should().beFreeOfCycles().check(services);
   }
 
   private static Predicate<JavaAccess<?>> classes(String simpleNames) {

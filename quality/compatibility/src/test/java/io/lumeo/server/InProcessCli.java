@@ -3,7 +3,7 @@ package io.lumeo.server;
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.LumeoCommand;
 import io.lumeo.service.StopSignal;
-import io.lumeo.service.local.ProcessEnvironment;
+import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.testing.ExternalTool;
 import java.io.BufferedReader;
 import java.io.PrintWriter;

@@ -1,7 +1,7 @@
 package io.lumeo.server;
 
 import io.lumeo.service.config.ConfigurationFile;
-import io.lumeo.service.local.ProcessEnvironment;
+import io.lumeo.service.environment.ProcessEnvironment;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -1,8 +1,8 @@
 package io.lumeo.cli.lvm;
 
 import io.lumeo.cli.CliChangeOptions;
+import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.pool.VolumeGroupService;
-import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.plan.Change.MaintenanceTask;

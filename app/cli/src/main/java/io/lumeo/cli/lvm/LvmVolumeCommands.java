@@ -1,7 +1,7 @@
 package io.lumeo.cli.lvm;
 
 import io.lumeo.cli.CliChangeOptions;
-import io.lumeo.service.volume.VolumeLookup;
+import io.lumeo.service.VolumeLookup;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;

@@ -12,7 +12,7 @@ import io.lumeo.cli.lvm.LvmCommands;
 import io.lumeo.cli.pools.NativePoolCommands;
 import io.lumeo.cli.storage.StorageCommandRegistry;
 import io.lumeo.service.StopSignal;
-import io.lumeo.service.local.ProcessEnvironment;
+import io.lumeo.service.environment.ProcessEnvironment;
 import java.util.List;
 import java.util.stream.Stream;
 

@@ -13,7 +13,7 @@ import io.lumeo.configuration.ConfigurationSchema;
 import io.lumeo.configuration.syntax.ConfigError;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.service.config.ConfigurationService;
-import io.lumeo.service.config.LocalConfigAndStateService;
+import io.lumeo.service.local.LocalConfigAndStateService;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -5,7 +5,7 @@ import io.lumeo.cli.CliSession;
 import io.lumeo.cli.DestructiveChangeOptions;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.service.pool.PoolMoveService;
+import io.lumeo.service.move.PoolMoveService;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Path;

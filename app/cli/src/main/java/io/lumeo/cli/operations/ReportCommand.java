@@ -4,7 +4,7 @@ import io.lumeo.cli.CliConfigurationOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.OutputOption;
 import io.lumeo.cli.PoolLocationOptions;
-import io.lumeo.service.local.StorageSystemSelector;
+import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.service.monitoring.ReportService;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;

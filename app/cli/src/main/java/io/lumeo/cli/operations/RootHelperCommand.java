@@ -2,8 +2,8 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.cli.CliConfigurationOptions;
 import io.lumeo.cli.CliSession;
+import io.lumeo.service.environment.HostConnector;
 import io.lumeo.service.local.DaemonRunnerService;
-import io.lumeo.service.local.HostConnector;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -4,7 +4,7 @@ import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.CliConfigurationOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.service.config.LocalConfigAndStateService;
+import io.lumeo.service.local.LocalConfigAndStateService;
 import java.io.IOException;
 import java.nio.file.Path;
 import picocli.CommandLine.Command;

@@ -3,7 +3,7 @@ package io.lumeo.cli.pools;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.service.local.PoolLocation;
+import io.lumeo.service.environment.PoolLocation;
 import io.lumeo.thin.repair.PoolMetadataCheckReport;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package io.lumeo.cli.pools;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.OutputOption;
 import io.lumeo.cli.PoolLocationOptions;
-import io.lumeo.service.local.EnvironmentVariables;
+import io.lumeo.service.environment.EnvironmentVariables;
 import io.lumeo.service.pool.OfflinePoolService;
 import java.io.IOException;
 import picocli.CommandLine.Mixin;

@@ -1,7 +1,7 @@
 package io.lumeo.cli.pools;
 
 import io.lumeo.cli.ByteSize;
-import io.lumeo.service.local.EnvironmentVariables;
+import io.lumeo.service.environment.EnvironmentVariables;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;

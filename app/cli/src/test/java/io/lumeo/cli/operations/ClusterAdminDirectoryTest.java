@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.lvm.HostFixture;
 import io.lumeo.lvm.SimulatedHost;
-import io.lumeo.service.local.PoolDirectoryLocator;
+import io.lumeo.service.environment.PoolDirectoryLocator;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -8,7 +8,7 @@ import io.lumeo.cluster.backup.MasterBackupContents;
 import io.lumeo.cluster.node.MasterStateExporter;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.PeerIdentity;
-import io.lumeo.service.local.ProcessEnvironment;
+import io.lumeo.service.environment.ProcessEnvironment;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;

@@ -19,7 +19,7 @@ import io.lumeo.server.ServerLogFile;
 import io.lumeo.server.ServerOptions;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.config.ConfigurationFile;
-import io.lumeo.service.local.ProcessEnvironment;
+import io.lumeo.service.environment.ProcessEnvironment;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;

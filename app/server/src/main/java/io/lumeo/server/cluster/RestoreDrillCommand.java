@@ -9,7 +9,7 @@ import io.lumeo.cluster.backup.ClusterBackupLocation;
 import io.lumeo.cluster.node.RestoreDrill;
 import io.lumeo.common.DurableFiles;
 import io.lumeo.server.ServerLogFile;
-import io.lumeo.service.local.ProcessEnvironment;
+import io.lumeo.service.environment.ProcessEnvironment;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

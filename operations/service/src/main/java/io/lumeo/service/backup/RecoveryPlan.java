@@ -8,7 +8,7 @@ import io.lumeo.copies.backup.SharingPlanner;
 import io.lumeo.copies.backup.VolumeBackup;
 import io.lumeo.copies.restic.BlobReader;
 import io.lumeo.service.backup.MachineRecoveryService.RecoveryOptions;
-import io.lumeo.service.mount.PersistentMounts;
+import io.lumeo.service.device.PersistentMounts;
 import io.lumeo.service.pool.PoolSpec;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageCapability;

@@ -10,6 +10,7 @@ import io.lumeo.configuration.HostAccessSettings;
 import io.lumeo.configuration.syntax.ConfigError;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.ConfigurationStore;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;

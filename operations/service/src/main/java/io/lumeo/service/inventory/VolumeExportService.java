@@ -1,9 +1,9 @@
 package io.lumeo.service.inventory;
 
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.local.ResolvedStorageSystem;
-import io.lumeo.service.local.StorageSystemSelector;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.plan.IncompleteCopyValidator;

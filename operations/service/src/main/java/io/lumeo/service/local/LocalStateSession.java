@@ -19,6 +19,7 @@ import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.SecretRedactor;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.service.StateDatabaseSession;
+import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;

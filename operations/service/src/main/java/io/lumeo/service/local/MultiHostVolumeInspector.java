@@ -1,6 +1,7 @@
 package io.lumeo.service.local;
 
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.service.environment.HostConnector;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;

@@ -8,7 +8,7 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.lvm.DeviceFileSystemInspector;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.LvmDriverConfig;
-import io.lumeo.service.mount.TemporaryMount;
+import io.lumeo.service.device.TemporaryMount;
 import io.lumeo.storage.IoExceptionMapper;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.SnapshotInspectionReport;

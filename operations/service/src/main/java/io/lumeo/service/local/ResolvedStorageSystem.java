@@ -1,7 +1,6 @@
 package io.lumeo.service.local;
 
 import io.lumeo.agent.ExclusiveSizeCache;
-import io.lumeo.agent.ManagedHost;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.service.ObservedSystem;
@@ -10,6 +9,9 @@ import io.lumeo.service.UserInteraction;
 import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.config.PoolConfigFiles;
+import io.lumeo.service.environment.PoolDirectoryLocator;
+import io.lumeo.service.environment.ProcessEnvironment;
+import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
@@ -52,17 +54,6 @@ public record ResolvedStorageSystem(
     /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
     /// @throws IOException if the configuration is unreadable or invalid
     ConfiguredSystem load() throws StorageSystemException, IOException;
-  }
-
-  /// A system with the name, plan journal and locks that its agent uses. Changes made through
-  /// `setup` alone are not recorded.
-  ///
-  /// @param configuration empty if none covers the system
-  public record ConfiguredSystem(ManagedHost setup, Optional<Configuration> configuration) {
-    /// Whether the configuration lists it among its hosts.
-    public boolean isListed() {
-      return configuration.filter(it -> it.hosts().contains(setup.settings())).isPresent();
-    }
   }
 
   /// Reads its configuration, but opens no state database.

@@ -10,6 +10,7 @@ import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.trend.ForecastMethod;
 import io.lumeo.problem.ProblemView;
 import io.lumeo.problem.Remedy;
+import io.lumeo.service.StorageSystemForecast;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -10,6 +10,7 @@ import io.lumeo.forecasts.LimitCrossingEstimate;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.HostResults;
 import io.lumeo.service.ServiceContext;
+import io.lumeo.service.StorageSystemForecast;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;

@@ -9,12 +9,20 @@ import io.lumeo.filesystem.FileSystemType;
 import io.lumeo.filesystem.FstabFile;
 import io.lumeo.filesystem.LuksHeaderEditor;
 import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.client.PoolServerClient;
 import io.lumeo.service.config.ConfigurationFile;
+import io.lumeo.service.device.Attachment;
+import io.lumeo.service.device.AttachmentStatus;
+import io.lumeo.service.device.DeviceAttacher;
+import io.lumeo.service.device.GatewayDirectory;
+import io.lumeo.service.device.LocalAttachmentController;
+import io.lumeo.service.device.PersistentMounts;
+import io.lumeo.service.device.RemoteVolume;
+import io.lumeo.service.device.VolumeMounter;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.mount.AttachmentResolver.Target;
 import io.lumeo.service.volume.HolderService;
-import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
@@ -259,17 +267,6 @@ public record MountService(
       context.warn(String.valueOf(result.summary()));
     }
     return new MountView(volume, null, null, false, null, false);
-  }
-
-  /// Checks that no volume is attached from a pool.
-  ///
-  /// @throws StorageException.Busy if one is
-  public static void requireNoAttachment(Path directory) throws IOException {
-    var attached = LocalAttachmentController.SYSTEM.list(it -> it.isFrom(directory));
-    if (!attached.isEmpty()) {
-      throw new StorageException.Busy(
-          attached.getFirst().description(), attached.getFirst().releaseRemedy());
-    }
   }
 
   private Target resolve(StorageAddress address, Attachment.Purpose purpose, boolean readOnly)

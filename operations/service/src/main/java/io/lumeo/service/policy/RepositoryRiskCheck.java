@@ -10,7 +10,7 @@ import io.lumeo.copies.restic.BlobReader;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
-import io.lumeo.service.mount.VolumeKeys;
+import io.lumeo.service.device.VolumeKeys;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.IoExceptionMapper;
 import io.lumeo.storage.StorageSystem;

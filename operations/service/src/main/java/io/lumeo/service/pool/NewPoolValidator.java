@@ -132,7 +132,9 @@ public final class NewPoolValidator {
   }
 
   /// The nearest directory above `path` that exists.
-  static Path existingDirectory(Path path) throws IOException {
+  ///
+  /// @throws IOException if there is none
+  public static Path existingDirectory(Path path) throws IOException {
     for (var directory = path.toAbsolutePath().getParent();
         directory != null;
         directory = directory.getParent()) {

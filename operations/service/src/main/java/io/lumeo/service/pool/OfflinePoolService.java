@@ -11,9 +11,9 @@ import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.client.DirectoryPoolStorageSystem;
 import io.lumeo.service.client.PoolServerClient;
 import io.lumeo.service.client.RunningServerInfo;
+import io.lumeo.service.device.VolumeMounter;
+import io.lumeo.service.environment.PoolLocation;
 import io.lumeo.service.local.LocalServiceContext;
-import io.lumeo.service.local.PoolLocation;
-import io.lumeo.service.mount.MountService;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.thin.repair.OfflineMetadataTools;
 import io.lumeo.thin.repair.PoolMetadataCheckReport;
@@ -214,7 +214,7 @@ public record OfflinePoolService(LocalServiceContext context, PoolLocation pool)
                   });
       if (into == null) {
         if (pool.isDirectory()) {
-          MountService.requireNoAttachment(pool.directory());
+          VolumeMounter.requireNoAttachment(pool.directory());
         }
         context.confirm("%s (%s)".formatted(warning, losses(report)));
         return audit().run(pool, "pool." + verb, install);

@@ -8,10 +8,10 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.service.client.RunningServerInfo;
-import io.lumeo.service.local.PoolDirectoryLocator;
-import io.lumeo.service.mount.MountService;
-import io.lumeo.service.mount.PoolReference;
-import io.lumeo.service.mount.StorageUnits;
+import io.lumeo.service.device.PoolReference;
+import io.lumeo.service.device.StorageUnits;
+import io.lumeo.service.device.VolumeMounter;
+import io.lumeo.service.environment.PoolDirectoryLocator;
 import io.lumeo.thin.volume.PoolFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -31,7 +31,7 @@ import java.util.stream.Stream;
 /// Each pool gets a complete unit file instead of a template, because its user and the location of
 /// Lumeo differ. Mounts are ordered after the unit by its name.
 public final class PoolUnitService {
-  static final PoolUnitService SYSTEM =
+  public static final PoolUnitService SYSTEM =
       new PoolUnitService(Path.of("/etc/systemd/system"), LocalCommandRunner.direct());
 
   private static final Path RUNTIME_UNITS = Path.of("/run/systemd/system");
@@ -122,13 +122,13 @@ public final class PoolUnitService {
           "no service is installed for %s; list them with \"systemctl list-unit-files 'lumeo-pool@*'\""
               .formatted(pool));
     }
-    MountService.requireNoAttachment(pool);
+    VolumeMounter.requireNoAttachment(pool);
     remove(name);
     return name;
   }
 
   /// The service of a pool that moves, if it has one.
-  Optional<PoolReference> referenceTo(Path source, Path target) {
+  public Optional<PoolReference> referenceTo(Path source, Path target) {
     var name = StorageUnits.ofPool(source);
     return Files.exists(unitDirectory.resolve(name))
         ? Optional.of(

@@ -11,7 +11,7 @@ import io.lumeo.configuration.PolicyEditor;
 import io.lumeo.configuration.syntax.ConfigError;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.service.config.ConfigurationStore;
+import io.lumeo.service.ConfigurationStore;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.io.InterruptedIOException;

@@ -9,7 +9,7 @@ import io.lumeo.service.client.RemoteDriverMessages;
 import io.lumeo.service.client.RemoteDriverMessages.DriverDetails;
 import io.lumeo.service.client.RemoteDriverMessages.UnfinishedPlans;
 import io.lumeo.service.client.RemoteDriverMessages.UnmodifiedExtents;
-import io.lumeo.service.mount.AttachmentAwareStorageSystem;
+import io.lumeo.service.device.AttachmentAwareStorageSystem;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;

@@ -5,6 +5,7 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.ServiceContext;
+import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
 import io.lumeo.storage.StorageSystemException;

@@ -4,6 +4,7 @@ import io.lumeo.block.IoLimits;
 import io.lumeo.filesystem.LuksHeader;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.SizeChange;
+import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.pool.PoolService;
 import io.lumeo.service.snapshot.SnapshotService;
 import io.lumeo.service.snapshot.SnapshotSpec;

@@ -7,6 +7,7 @@ import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ConfirmationDeclinedException;
 import io.lumeo.service.ServiceFixture;
+import io.lumeo.service.VolumeLookup;
 import io.lumeo.storage.StorageSystemException;
 import java.util.List;
 import org.junit.jupiter.api.Test;

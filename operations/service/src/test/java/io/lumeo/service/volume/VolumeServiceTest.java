@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.service.ServiceFixture;
 import io.lumeo.service.SizeChange;
+import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.audit.AuditService;
 import io.lumeo.service.snapshot.SnapshotService;
 import io.lumeo.storage.naming.VolumeTags;

@@ -1,0 +1,132 @@
+package io.lumeo.service.environment;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.pools.PoolConnector;
+import io.lumeo.pools.PoolHandle;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// Selects the configuration, and the system of addresses that name none.
+///
+/// @param directory of a pool or cluster
+/// @param configuration the main file; null for the default
+/// @param host a configured name, `local`, or an ssh destination
+/// @param sudo whether to run the host's commands through `sudo`
+/// @param state the directory of plans and locks; null for the default
+public record StorageSystemSelector(
+    Optional<Path> directory,
+    @Nullable Path configuration,
+    Optional<String> host,
+    boolean sudo,
+    @Nullable Path state,
+    PoolPaths paths) {
+  /// Leaves everything to the environment.
+  public static final StorageSystemSelector DEFAULT = of(null, null);
+
+  public static StorageSystemSelector of(@Nullable Path directory, @Nullable Path configuration) {
+    return new StorageSystemSelector(
+        Optional.ofNullable(directory),
+        configuration,
+        Optional.empty(),
+        false,
+        null,
+        PoolPaths.NONE);
+  }
+
+  public StorageSystemSelector withHost(@Nullable String name, boolean throughSudo) {
+    return new StorageSystemSelector(
+        directory, configuration, Optional.ofNullable(name), throughSudo, state, paths);
+  }
+
+  public StorageSystemSelector withFiles(@Nullable Path stateDirectory, PoolPaths pool) {
+    return new StorageSystemSelector(directory, configuration, host, sudo, stateDirectory, pool);
+  }
+
+  /// The catalog of the pool that `--meta` and `--data` name.
+  ///
+  /// @throws StorageException if the paths are incomplete
+  public Optional<Path> catalog() throws StorageException {
+    return paths.isSpecified() ? Optional.of(paths.files().catalog()) : Optional.empty();
+  }
+
+  /// The directory of that pool, if its files are those of a pool's directory.
+  ///
+  /// @throws IOException if local I/O fails
+  public Optional<Path> directoryOfFiles() throws IOException {
+    return new PoolLocation(paths).auditDirectory();
+  }
+
+  /// Opens that pool.
+  ///
+  /// @throws StorageException if the paths are incomplete
+  public PoolConnector filesAccess() throws StorageException {
+    var location = new PoolLocation(paths);
+    var files = paths.files();
+    return new PoolConnector() {
+      @Override
+      public PoolHandle connect() throws IOException {
+        return location.runExclusively(() -> PoolHandle.open(files));
+      }
+
+      @Override
+      public List<String> options() {
+        return List.of(
+            "--meta",
+            files.metadata().toString(),
+            "--data",
+            files.data().toString(),
+            "--catalog",
+            files.catalog().toString());
+      }
+    };
+  }
+
+  /// Whether an option names the system.
+  public boolean selectsSystem() {
+    return directory.isPresent() || host.isPresent() || paths.isSpecified();
+  }
+
+  /// The options that make another command select the same system.
+  ///
+  /// @throws StorageException if the pool paths are incomplete
+  public List<String> arguments() throws StorageException {
+    var arguments = new ArrayList<>(hostArguments(""));
+    if (directory.isPresent()) {
+      arguments.addAll(List.of("--dir", directory.get().toString()));
+    }
+    if (paths.isSpecified()) {
+      arguments.addAll(filesAccess().options());
+    }
+    return List.copyOf(arguments);
+  }
+
+  /// The options by which another command finds the same host.
+  ///
+  /// @param system that was named in place of `--host`, or empty
+  public List<String> hostArguments(String system) {
+    return hostArguments(system, configuration);
+  }
+
+  /// The host options with a different configuration file, or none.
+  public List<String> hostArguments(String system, @Nullable Path file) {
+    var arguments = new ArrayList<String>();
+    var name = system.isEmpty() ? host.orElse(null) : system;
+    if (name != null) {
+      arguments.addAll(List.of("--host", name));
+    }
+    if (sudo) {
+      arguments.add("--sudo");
+    }
+    if (file != null) {
+      arguments.addAll(List.of("--config", file.toString()));
+    }
+    if (state != null) {
+      arguments.addAll(List.of("--state", state.toString()));
+    }
+    return List.copyOf(arguments);
+  }
+}
