@@ -46,11 +46,5 @@
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
-    <!-- HolderModelTest runs one model against pools and clusters. -->
-    <dependency>
-      <groupId>io.lumeo</groupId>
-      <artifactId>server</artifactId>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
 </project>

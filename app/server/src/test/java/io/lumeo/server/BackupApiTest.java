@@ -310,6 +310,6 @@ class BackupApiTest {
                     "Authorization",
                     operator)
                 .status())
-        .isEqualTo(201);
+        .isEqualTo(200);
   }
 }

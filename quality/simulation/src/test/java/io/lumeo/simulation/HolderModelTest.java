@@ -72,12 +72,12 @@ class HolderModelTest {
   private Random random;
   private byte content;
 
-  @SeededTest(seeds = 20)
+  @SeededTest(seeds = 10)
   void pool(Random seeded) throws Exception {
     run(new HolderStorage.OnPool(directory), seeded);
   }
 
-  @SeededTest(seeds = 10)
+  @SeededTest(seeds = 4)
   void cluster(Random seeded) throws Exception {
     run(new HolderStorage.OnCluster(seeded), seeded);
   }

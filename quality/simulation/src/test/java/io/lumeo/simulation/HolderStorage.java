@@ -2,21 +2,30 @@ package io.lumeo.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.BlockDevice;
 import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.cluster.gateway.GatewayNbdExports;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.nbd.NbdContentId;
+import io.lumeo.nbd.NbdExport;
+import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.NbdExportProvider;
-import io.lumeo.server.PoolNbdExports;
+import io.lumeo.nbd.NbdHolderStore;
 import io.lumeo.testing.TestTimeouts;
 import io.lumeo.thin.PoolOptions;
+import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
+import io.lumeo.thin.volume.VolumeHolderTable;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -45,8 +54,10 @@ interface HolderStorage extends Closeable {
   /// Runs a call that may block until the storage answers.
   <T> T call(Callable<T> call) throws Exception;
 
-  final class OnPool implements HolderStorage {
+  /// The engine and its catalog. `VolumeHoldersIT` covers the server around them.
+  final class OnPool implements HolderStorage, NbdExportProvider {
     private final PoolFiles files;
+    private final ThinDeviceId id;
     private ThinVolumeManager pool;
 
     OnPool(Path directory) throws IOException {
@@ -55,7 +66,7 @@ interface HolderStorage extends Closeable {
           ThinVolumeManager.create(
               files,
               new ThinVolumeManager.FormatOptions(64 << 10, 8 << 20, 2 << 20, PoolOptions.DEFAULT));
-      pool.createVolume(VOLUME, BLOCK, Set.of(), null, null);
+      id = pool.createVolume(VOLUME, BLOCK, Set.of(), null, null).id();
       pool.createSnapshot("s", VOLUME, Set.of());
     }
 
@@ -66,7 +77,22 @@ interface HolderStorage extends Closeable {
 
     @Override
     public NbdExportProvider exports(int server) {
-      return new PoolNbdExports(pool);
+      return this;
+    }
+
+    @Override
+    public List<NbdExportInfo> list() {
+      return List.of(new NbdExportInfo(VOLUME, ""));
+    }
+
+    @Override
+    public NbdExport open(String name) throws IOException {
+      return new PoolExport(name, pool.open(name), holderStore());
+    }
+
+    @Override
+    public CatalogStore holderStore() {
+      return new CatalogStore(pool.holders(), id);
     }
 
     @Override
@@ -77,12 +103,12 @@ interface HolderStorage extends Closeable {
 
     @Override
     public VolumeHolders holders() throws IOException {
-      return pool.holders().get(pool.get(VOLUME).id());
+      return pool.holders().get(id);
     }
 
     @Override
     public void force(VolumeHolders next) throws IOException {
-      assertThat(pool.holders().replace(pool.get(VOLUME).id(), holders(), next, true)).isTrue();
+      assertThat(pool.holders().replace(id, holders(), next, true)).isTrue();
     }
 
     @Override
@@ -98,6 +124,46 @@ interface HolderStorage extends Closeable {
     @Override
     public void close() throws IOException {
       pool.close();
+    }
+  }
+
+  record CatalogStore(VolumeHolderTable table, ThinDeviceId id) implements NbdHolderStore {
+    @Override
+    public String gateway() {
+      return "";
+    }
+
+    @Override
+    public Map<String, VolumeHolders> list() {
+      return Map.of(VOLUME, read(VOLUME));
+    }
+
+    @Override
+    public VolumeHolders read(String uuid) {
+      return table.get(id);
+    }
+
+    @Override
+    public boolean replace(String uuid, VolumeHolders expected, VolumeHolders next, boolean forced)
+        throws IOException {
+      return table.replace(id, expected, next, forced);
+    }
+  }
+
+  record PoolExport(String name, BlockDevice device, CatalogStore store) implements NbdExport {
+    @Override
+    public Optional<NbdContentId> contentId() {
+      return Optional.of(new NbdContentId(name, 0));
+    }
+
+    @Override
+    public VolumeHolders holders() {
+      return store.read(name);
+    }
+
+    @Override
+    public void close() throws IOException {
+      device.close();
     }
   }
 

@@ -88,7 +88,7 @@ final class PlantedFaults {
           fault(
               "attachment tag",
               "an excluded gateway is not fenced when the change returns",
-              new Edit("master/lease/LeaseManager", "? !hasExcludedHolder(uuid)", "? true")),
+              new Edit("master/lease/LeaseManager", "!isOutdated.test(holder)", "true")),
           fault(
               "linearizable reads",
               "a follower of another leader counts toward the quorum",

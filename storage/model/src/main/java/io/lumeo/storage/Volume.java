@@ -208,6 +208,12 @@ public record Volume(
     return Objects.requireNonNullElse(attributes.holders(), List.of());
   }
 
+  /// Whether one of its holders is a guest that connects over TLS.
+  public boolean hasRemoteGuest() {
+    return holders().stream()
+        .anyMatch(it -> it.kind() == VolumeHolder.Kind.GUEST && it.lifetime() == null);
+  }
+
   /// The name that the system's own tools show.
   public String storedName() {
     return Objects.requireNonNullElse(attributes.alias(), name);

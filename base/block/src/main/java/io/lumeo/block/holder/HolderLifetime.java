@@ -2,7 +2,6 @@ package io.lumeo.block.holder;
 
 import io.lumeo.block.linux.PeerProcess;
 import java.io.IOException;
-import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -25,8 +24,8 @@ public record HolderLifetime(String boot, long scope, long pid, long startTicks,
   /// The lifetime of the process at the other end of a local socket, or else of this boot.
   ///
   /// @throws IOException if the socket is closed or `/proc` is unreadable
-  public static HolderLifetime ofPeer(SocketChannel socket) throws IOException {
-    return ofProcess(PeerProcess.pidOf(socket));
+  public static HolderLifetime ofPeer(int descriptor) throws IOException {
+    return ofProcess(PeerProcess.pidOf(descriptor));
   }
 
   /// The lifetime of a running process.

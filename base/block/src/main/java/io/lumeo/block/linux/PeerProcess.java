@@ -10,7 +10,6 @@ import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
 import java.nio.channels.ClosedChannelException;
-import java.nio.channels.SocketChannel;
 
 /// Finds the process at the other end of a Unix socket. See `unix(7)`. Thread-safe.
 @SuppressWarnings("restricted")
@@ -31,14 +30,12 @@ public final class PeerProcess {
   /// namespace.
   ///
   /// @throws IOException if the socket is closed
-  public static long pidOf(SocketChannel socket) throws IOException {
-    int descriptor = descriptorOf(socket);
+  public static long pidOf(int descriptor) throws IOException {
     try (var arena = Arena.ofConfined()) {
       var credentials = arena.allocate(JAVA_INT, 3);
       var length = arena.allocateFrom(JAVA_INT, (int) credentials.byteSize());
       if ((int) GETSOCKOPT.invokeExact(descriptor, SOL_SOCKET, SO_PEERCRED, credentials, length)
-              == 0
-          && socket.isOpen()) {
+          == 0) {
         return credentials.get(JAVA_INT, 0);
       }
     } catch (Throwable e) {
@@ -50,15 +47,5 @@ public final class PeerProcess {
   /// Whether a process has this positive ID, even one that `/proc` hides.
   public static boolean exists(long pid) {
     return LinuxSyscalls.call(KILL, pid, 0, 0, 0) != -ESRCH;
-  }
-
-  private static int descriptorOf(SocketChannel socket) {
-    try {
-      return (int) Class.forName("sun.nio.ch.SelChImpl").getMethod("getFDVal").invoke(socket);
-    } catch (ReflectiveOperationException e) {
-      throw new LinkageError(
-          "cannot identify a client; start Java with --add-exports=java.base/sun.nio.ch=ALL-UNNAMED",
-          e);
-    }
   }
 }

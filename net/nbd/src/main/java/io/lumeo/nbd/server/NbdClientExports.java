@@ -15,6 +15,7 @@ import io.lumeo.nbd.writer.InaccessibleExport;
 import io.lumeo.nbd.writer.NbdPeer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SocketChannel;
 import java.security.cert.X509Certificate;
 import java.util.List;
@@ -214,8 +215,25 @@ final class NbdClientExports implements NbdNegotiationHandler {
             client,
             VolumeHolder.hostName(),
             found == null ? NbdPeer.Trust.OWNER : NbdPeer.Trust.LOCAL_USER,
-            isGuest ? HolderLifetime.ofPeer(socket) : null,
+            isGuest ? peerLifetime() : null,
             this::disconnect);
+  }
+
+  /// The JDK reports only the user of a peer, so this needs the socket's descriptor.
+  private HolderLifetime peerLifetime() throws IOException {
+    try {
+      var lifetime =
+          HolderLifetime.ofPeer(
+              (int) Class.forName("sun.nio.ch.SelChImpl").getMethod("getFDVal").invoke(socket));
+      if (!socket.isOpen()) {
+        throw new ClosedChannelException(); // the descriptor may have been reused
+      }
+      return lifetime;
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError(
+          "cannot identify a guest; start Java with --add-exports=java.base/sun.nio.ch=ALL-UNNAMED",
+          e);
+    }
   }
 
   private void disconnect() {

@@ -1,6 +1,5 @@
 package io.lumeo.agent.libvirt;
 
-import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
@@ -86,10 +85,7 @@ public record DomainDisk(
           address.startsWith("nbd")
               && source.substring(source.indexOf('/') + 1).equals(volume.name())
               && (("socket=" + socket).equals(URI.create(address).getQuery())
-                  || (socket.isEmpty()
-                      && volume.holders().stream()
-                          .anyMatch(
-                              it -> it.kind() == VolumeHolder.Kind.GUEST && it.lifetime() == null))
+                  || (socket.isEmpty() && volume.hasRemoteGuest())
                   || inventory
                       .pool(volume.pool())
                       .filter(pool -> pool.supports(StorageCapability.NODES))
