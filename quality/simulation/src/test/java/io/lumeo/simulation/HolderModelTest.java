@@ -325,7 +325,7 @@ class HolderModelTest {
     int server = random.nextInt(storage.servers());
     final String host = "host" + history.size();
 
-    /// Stands for its process, or for the directory of its mount.
+    /// Stands for its process, or for the record file of its mount.
     final Path lifetime = directory.resolve(host);
 
     final NbdPeer peer;
@@ -344,7 +344,7 @@ class HolderModelTest {
               "client",
               host,
               isRemote() ? NbdPeer.Trust.REMOTE : NbdPeer.Trust.OWNER,
-              isRemote() ? null : HolderLifetime.ofDirectory(lifetime),
+              isRemote() ? null : HolderLifetime.ofPath(lifetime),
               () -> {});
     }
 

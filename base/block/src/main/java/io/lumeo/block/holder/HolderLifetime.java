@@ -13,11 +13,11 @@ import java.util.Optional;
 ///
 /// @param boot the kernel's boot ID
 /// @param scope the inode of the namespace in which `pid` is valid, or the device of the parent of
-///   `directory`
+///   `path`
 /// @param pid 0 if there is no known process
 /// @param startTicks distinguishes processes with the same ID; 0 if `/proc` hides it
-/// @param directory exists as long as the client; or empty
-public record HolderLifetime(String boot, long scope, long pid, long startTicks, String directory) {
+/// @param path exists as long as the client; or empty
+public record HolderLifetime(String boot, long scope, long pid, long startTicks, String path) {
   /// The index of `starttime` after the command name. See `proc_pid_stat(5)`.
   private static final int START_FIELD = 19;
 
@@ -40,11 +40,11 @@ public record HolderLifetime(String boot, long scope, long pid, long startTicks,
         "");
   }
 
-  /// The lifetime of an existing directory, at most until a reboot.
+  /// The lifetime of an existing file or directory, at most until a reboot.
   ///
   /// @throws IOException if its parent or `/proc` is unreadable
-  public static HolderLifetime ofDirectory(Path directory) throws IOException {
-    return new HolderLifetime(currentBoot(), parentDevice(directory), 0, 0, directory.toString());
+  public static HolderLifetime ofPath(Path path) throws IOException {
+    return new HolderLifetime(currentBoot(), parentDevice(path), 0, 0, path.toString());
   }
 
   /// Whether the client is certainly gone. Whatever cannot be seen from here counts as alive.
@@ -56,8 +56,8 @@ public record HolderLifetime(String boot, long scope, long pid, long startTicks,
       if (!boot.equals(currentBoot())) {
         return isOwnHost;
       }
-      if (!directory.isEmpty()) {
-        return parentDevice(Path.of(directory)) == scope && Files.notExists(Path.of(directory));
+      if (!path.isEmpty()) {
+        return parentDevice(Path.of(path)) == scope && Files.notExists(Path.of(path));
       }
       return pid > 0
           && pidNamespace() == scope
@@ -92,7 +92,7 @@ public record HolderLifetime(String boot, long scope, long pid, long startTicks,
     return Files.exists(namespace) ? (long) Files.getAttribute(namespace, "unix:ino") : 0;
   }
 
-  private static long parentDevice(Path directory) throws IOException {
-    return (long) Files.getAttribute(directory.resolveSibling(""), "unix:dev");
+  private static long parentDevice(Path path) throws IOException {
+    return (long) Files.getAttribute(path.resolveSibling(""), "unix:dev");
   }
 }

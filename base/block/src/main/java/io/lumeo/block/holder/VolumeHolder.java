@@ -142,7 +142,7 @@ public record VolumeHolder(
               lifetime.scope(),
               lifetime.pid(),
               lifetime.startTicks(),
-              lifetime.directory()));
+              lifetime.path()));
     }
     return fields.stream()
         .map(field -> URLEncoder.encode(field.toString(), UTF_8))

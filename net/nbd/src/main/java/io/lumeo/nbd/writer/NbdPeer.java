@@ -49,8 +49,8 @@ public record NbdPeer(
         lifetime);
   }
 
-  /// Replaces what a client must not choose. Only the server's own user and root may name a
-  /// directory, and not through a tunnel from another machine.
+  /// Replaces what a client must not choose. Only the server's own user and root may name a path,
+  /// and not through a tunnel from another machine.
   VolumeHolder asAttachment(VolumeHolder requested, String gateway) {
     return new VolumeHolder(
         VolumeHolder.sanitize(requested.id()),

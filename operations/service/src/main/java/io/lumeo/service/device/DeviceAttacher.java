@@ -77,6 +77,7 @@ public record DeviceAttacher(Path root, ExternalToolRunner tools) {
       flock 9 && [ -e watched ] || exit
       if read -r pid <pid && grep -qF "$PWD/pid" "/proc/$pid/cmdline"; then
         kill "$pid"
+        rm -f "$PWD.json" # tells the server, without waiting for init to reap the proxy
         timeout 10 tail -s 0.05 --pid "$pid" -f /dev/null || kill -KILL "$pid"
       fi
       umount --lazy -c "$PWD/disk"
@@ -599,7 +600,7 @@ public record DeviceAttacher(Path root, ExternalToolRunner tools) {
         directory,
         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     writeRecord(directory, attachment);
-    attachment.source().acquire(directory, attachment.owner());
+    attachment.source().acquire(recordFile(directory), attachment.owner());
   }
 
   private static void writeRecord(Path directory, Attachment attachment) throws IOException {

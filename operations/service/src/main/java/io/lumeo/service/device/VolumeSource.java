@@ -61,51 +61,60 @@ public record VolumeSource(
   private static final Pattern UNIX = Pattern.compile("nbd\\+unix:///([^?]*)\\?socket=(.+)");
   private static final Pattern TCP = Pattern.compile("nbd://\\[?([^/\\]]+)]?:(\\d+)/(.*)");
 
+  /// A source without a holder: a device, or the export of a temporary server.
   public VolumeSource(String address, boolean readOnly) {
     this(address, readOnly, null, null, null);
   }
 
   public static VolumeSource of(RemoteVolume volume, boolean readOnly) {
-    return new VolumeSource(volume.address(), readOnly, null, null, volume);
+    return new VolumeSource(volume.address(), readOnly, null, null, volume).held();
   }
 
   /// An export of the NBD server at a Unix socket.
   public static VolumeSource nbd(String socket, String export, boolean readOnly) {
     return new VolumeSource(
-        "nbd+unix:///%s?socket=%s".formatted(URLEncoder.encode(export, UTF_8), socket), readOnly);
+            "nbd+unix:///%s?socket=%s".formatted(URLEncoder.encode(export, UTF_8), socket),
+            readOnly)
+        .held();
   }
 
   /// A volume at its own address. An NBD export is opened by UUID, so that a reconnection cannot
   /// reach another volume that has taken its name.
   public static VolumeSource of(String address, String uuid, boolean readOnly) {
     return new VolumeSource(
-        address.replaceFirst("^(nbd[^:]*://[^/]*/)[^?]*", "$1" + Matcher.quoteReplacement(uuid)),
-        readOnly);
+            address.replaceFirst(
+                "^(nbd[^:]*://[^/]*/)[^?]*", "$1" + Matcher.quoteReplacement(uuid)),
+            readOnly)
+        .held();
   }
 
   /// Returns this source for one attachment only: with a new holder ID, or the current block
   /// device.
   VolumeSource pinned() throws IOException {
-    return new VolumeSource(
-        address,
-        readOnly,
-        isDevice() ? deviceSequence() : null,
-        address.startsWith("nbd") ? UUID.randomUUID().toString() : null,
-        remote);
+    if (isDevice()) {
+      return new VolumeSource(address, readOnly, deviceSequence(), null, null);
+    }
+    return claim == null ? this : held();
+  }
+
+  private VolumeSource held() {
+    return address.startsWith("nbd")
+        ? new VolumeSource(address, readOnly, null, UUID.randomUUID().toString(), remote)
+        : this;
   }
 
   /// Records the holder at its NBD server. No other server knows its ID, so a connection that is
   /// redirected to another one gets no data.
   ///
-  /// @param directory exists as long as the attachment
+  /// @param record a file that exists as long as the attachment
   /// @param owner the user who must be serving a Unix socket; null for any
   /// @throws StorageException.Busy if the volume has another writer
-  void acquire(Path directory, @Nullable String owner) throws IOException {
+  void acquire(Path record, @Nullable String owner) throws IOException {
     if (claim != null) {
       var _ =
           control(
               remote != null && remote.takeOver() ? Operation.TAKE_OVER : Operation.ATTACH,
-              holder(remote == null ? HolderLifetime.ofDirectory(directory) : null),
+              holder(remote == null ? HolderLifetime.ofPath(record) : null),
               owner);
     }
   }
@@ -338,7 +347,7 @@ public record VolumeSource(
             ? new NbdExportName(
                     false,
                     trimZeroes && !readOnly,
-                    true,
+                    claim != null || !readOnly,
                     withoutPrefix(export),
                     Objects.requireNonNullElse(claim, ""))
                 .toString()

@@ -227,6 +227,10 @@ public record MountService(
     var status = match.status().orElse(null);
     var entry = persistent ? fstabEntry(what, match).orElse(null) : null;
     if (status == null && entry == null) {
+      if (match.uuid().isPresent() && TrustedDirectory.callerIsRoot() && !context.dryRun()) {
+        // A plain umount or an interrupted command may have left a holder without a device.
+        DeviceAttacher.SYSTEM.removeIfIncomplete(match.uuid().get());
+      }
       if (match.uuid().isPresent() && !holdersOf(what).active().isEmpty()) {
         return detachClient(what, null, force);
       }

@@ -15,13 +15,13 @@ class VolumeSourceTest {
     var unix = VolumeSource.of("nbd+unix:///db?socket=/a b/nbd.sock", "1234", false);
     assertThat(unix.socket()).hasValue(Path.of("/a b/nbd.sock"));
     assertThat(unix.blockdev("n", false))
-        .containsEntry("export", "reconnect/1234")
+        .containsEntry("export", "reconnect/1234#" + unix.claim())
         .containsEntry("reconnect-delay", 600);
 
     var tcp = VolumeSource.of("nbd://[::1]:10809/db", "1234", true);
     assertThat(tcp.blockdev("n", false))
         .containsEntry("server", Map.of("type", "inet", "host", "::1", "port", "10809"))
-        .containsEntry("export", "reconnect/1234")
+        .containsEntry("export", "reconnect/1234#" + tcp.claim())
         .containsEntry("read-only", true);
   }
 
@@ -46,8 +46,9 @@ class VolumeSourceTest {
 
   @Test
   void exportNameSurvivesEncoding() throws IOException {
-    assertThat(VolumeSource.nbd("/s", "db@a+b", false).blockdev("n", false))
-        .containsEntry("export", "reconnect/db@a+b");
+    var source = VolumeSource.nbd("/s", "db@a+b", false);
+    assertThat(source.blockdev("n", false))
+        .containsEntry("export", "reconnect/db@a+b#" + source.claim());
   }
 
   @Test

@@ -51,9 +51,9 @@ class ClusterUpgradeIT {
   private static final Duration PACE = Duration.ofMillis(50);
 
   /// The last release. It is named by its commit, because a clone may lack the tag.
-  private static final String RELEASE = "0.1.0";
+  private static final String RELEASE = "0.2.0";
 
-  private static final String RELEASE_COMMIT = "6d75758b348feb62c852651b729e560594b2d13f";
+  private static final String RELEASE_COMMIT = "20870243d75a19b672af621b133065f1abc4f8d5";
 
   private interface Step {
     void run() throws IOException;

@@ -60,7 +60,7 @@ class CsiOnClusterIT {
               "one",
               "",
               "",
-              HolderLifetime.ofDirectory(scratch));
+              HolderLifetime.ofPath(scratch));
       NbdClient.control(
           UnixDomainSocketAddress.of(cluster.nbdSocket("gateway-1")),
           new NbdControlRequest(NbdControlRequest.Operation.ATTACH, volume, attachment),

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.files.ClusterFileStore;
-import io.lumeo.cluster.network.ConsensusProvider;
 import io.lumeo.cluster.network.NodeRestClient;
 import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.LocalCluster;
@@ -288,8 +287,7 @@ class MasterMetadataFaultsIT {
     assertNothingLost();
   }
 
-  /// Each master is killed once it has begun to migrate, and all are killed while their versions
-  /// differ.
+  /// Each master is killed after its upgrade, and all are killed while their versions differ.
   @Test
   void upgradeFromTheLastReleaseIsInterrupted() throws IOException {
     var release = List.of("sh", "-c", "shift; exec \"$0\" \"$@\"", ClusterUpgradeIT.buildRelease());
@@ -297,12 +295,10 @@ class MasterMetadataFaultsIT {
     startWithFiles();
 
     for (var master : MASTERS) {
-      var database = snapshots(master).resolveSibling(ConsensusProvider.WORK_DIRECTORY);
       assertThat(cluster.stop(master)).isZero();
-      assertThat(database).doesNotExist();
       prefixes.remove(master);
       cluster.start(master);
-      cluster.process(master).await(() -> Files.exists(database));
+      cluster.awaitReady();
       cluster.kill(master);
       addFiles();
       cluster.start(master);

@@ -236,7 +236,7 @@ class CsiDriverIT {
     write(csi.publish(raw, BLOCK), "no signature, and precious");
     csi.release(raw);
     var empty = csi.create(request("empty", 64));
-    var clone = csi.restore("clone", 64, csi.snapshot(empty, "of-empty"));
+
     var swap = csi.create(request("swap", 64));
     var image = scratch.resolve("swap.img");
     write(image, MIB - 1, new byte[1]);
@@ -254,6 +254,8 @@ class CsiDriverIT {
             "write 8M 4k",
             "nbd+unix:///filled?socket=" + pool.resolve("nbd.sock"))
         .expectSuccess();
+
+    var clone = csi.restore("clone", 64, csi.snapshot(filled, "of-filled"));
 
     for (var volume : List.of(raw, clone, swap, filled)) {
       assertFails(Code.FAILED_PRECONDITION, () -> csi.stage(volume, EXT4));
