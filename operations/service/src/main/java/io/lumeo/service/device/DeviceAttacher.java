@@ -600,7 +600,11 @@ public record DeviceAttacher(Path root, ExternalToolRunner tools) {
         directory,
         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     writeRecord(directory, attachment);
-    attachment.source().acquire(recordFile(directory), attachment.owner());
+    // Root may let any user serve its directory.
+    attachment
+        .source()
+        .acquire(
+            recordFile(directory), "root".equals(attachment.owner()) ? null : attachment.owner());
   }
 
   private static void writeRecord(Path directory, Attachment attachment) throws IOException {
