@@ -237,7 +237,8 @@ record RecoveryPlan(
             .machine()
             .map(RecoveryManifest.MachineProperties::omitted)
             .orElse(List.of("any certificate authority and grants of remote clients")));
-    lines.add("snapshots, holds, and the origins and creation times of volumes");
+    lines.add(
+        "snapshots, holds, and the origins and creation times of volumes; attachments and blocked guests");
     lines.add(
         pool.isEmpty()
             ? "the pool's UUID, size, low-water mark, auto-extend, zeroing and read-only settings"

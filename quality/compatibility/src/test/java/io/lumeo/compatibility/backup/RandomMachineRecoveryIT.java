@@ -67,6 +67,7 @@ class RandomMachineRecoveryIT {
   /// are listed only if they were set.
   private static final Map<String, String> NOT_RESTORED =
       Map.of(
+          "attachments and blocked guests", "Attributes.holders",
           "origins and creation times", "Volume.origin Volume.createdAt",
           "the pool's UUID, size", "Volume.pool Pool.uuid Pool.data Pool.metadata Pool.sequence",
           "low-water mark, auto-extend",
