@@ -66,6 +66,7 @@
     <module>operations/agent</module>
     <module>operations/tuning</module>
     <module>operations/accounts</module>
+    <module>operations/host</module>
     <module>operations/service</module>
 
     <module>app/rest</module>
@@ -496,6 +497,11 @@
       <dependency>
         <groupId>io.lumeo</groupId>
         <artifactId>reports</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.lumeo</groupId>
+        <artifactId>host</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -61,6 +61,10 @@
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
+      <artifactId>host</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
       <artifactId>tuning</artifactId>
     </dependency>
     <!-- Found as a service provider. -->

@@ -260,6 +260,12 @@
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
+      <artifactId>host</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
       <artifactId>tuning</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
@@ -321,6 +327,11 @@
     <dependency>
       <groupId>io.lumeo</groupId>
       <artifactId>agent</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
+      <artifactId>host</artifactId>
       <version>${project.version}</version>
     </dependency>
     <dependency>

@@ -13,9 +13,9 @@ module io.lumeo.service {
   requires transitive io.lumeo.s3;
   requires transitive io.lumeo.tuning;
   requires transitive io.lumeo.filesystem;
+  requires transitive io.lumeo.host;
   requires io.lumeo.fuse;
   requires io.lumeo.helper;
-  requires jdk.net;
   requires transitive io.lumeo.nbd;
   requires static transitive org.jspecify;
 
@@ -26,7 +26,6 @@ module io.lumeo.service {
   exports io.lumeo.service.client;
   exports io.lumeo.service.cluster;
   exports io.lumeo.service.config;
-  exports io.lumeo.service.device;
   exports io.lumeo.service.environment;
   exports io.lumeo.service.inventory;
   exports io.lumeo.service.local;

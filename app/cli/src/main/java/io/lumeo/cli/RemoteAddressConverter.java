@@ -1,6 +1,6 @@
 package io.lumeo.cli;
 
-import io.lumeo.service.device.RemoteVolume;
+import io.lumeo.host.RemoteVolume;
 import io.lumeo.storage.naming.StorageAddress;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;

@@ -5,6 +5,7 @@ import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.ServerSettings;
+import io.lumeo.host.StorageDirectories;
 import io.lumeo.service.client.PoolServerClient;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.environment.PoolDirectoryLocator;
@@ -58,7 +59,7 @@ final class LoginCommand implements Callable<Integer> {
 
   /// `lumeo up` creates a pool if none exists.
   private static String howToStart(Path dir) {
-    if (PoolDirectoryLocator.containsPool(dir)) {
+    if (StorageDirectories.containsPool(dir)) {
       return "start one with 'lumeo up %s'".formatted(HumanFormat.shellQuote(dir.toString()));
     }
     return Files.exists(dir) ? "start its server" : "create a pool with 'lumeo up'";

@@ -2,8 +2,8 @@ package io.lumeo.server;
 
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.PoolLocationOptions;
-import io.lumeo.service.device.RemoteAttachmentMonitor;
-import io.lumeo.service.device.ShutdownUnmounter;
+import io.lumeo.host.RemoteAttachmentMonitor;
+import io.lumeo.host.ShutdownUnmounter;
 import io.lumeo.service.environment.PoolDirectoryLocator;
 import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.service.pool.PoolUnitService;

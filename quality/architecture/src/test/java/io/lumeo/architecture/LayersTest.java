@@ -92,11 +92,22 @@ class LayersTest {
               entry("agent.monitoring", AGENT),
               entry("reports.doctor", Set.of("storage", "alerts", "policies")),
               entry("tuning", Set.of("storage", "commands", "lvm", "forecasts")),
+              entry(
+                  "host",
+                  Set.of(
+                      "block",
+                      "block.linux",
+                      "commands",
+                      "filesystem",
+                      "nbd",
+                      "http",
+                      "storage", "copies", "thin")),
               entry("nbd", Set.of("block")),
               entry("grpc", Set.of()),
               entry(
                   "plugins",
-                  Set.of("filesystem", "cli", "service", "grpc", "http", "storage", "block")),
+                  Set.of(
+                      "host", "filesystem", "cli", "service", "grpc", "http", "storage", "block")),
               entry("pools", Set.of("storage", "thin", "block")),
               entry("cluster.protocol", Set.of("storage", "block")),
               entry("cluster.metadata", Set.of("cluster.protocol", "storage", "block")),
@@ -194,6 +205,7 @@ class LayersTest {
               entry(
                   "service",
                   Set.of(
+                      "host",
                       "http",
                       "accounts",
                       "agent",
@@ -255,11 +267,12 @@ class LayersTest {
                       "state",
                       "pools",
                       "block")),
-              entry("cli", Set.of("service", "agent", "block", "storage")),
-              entry("cli.storage", Set.of("cli", "service", "block", "storage")),
+              entry("cli", Set.of("host", "service", "agent", "block", "storage")),
+              entry("cli.storage", Set.of("host", "cli", "service", "block", "storage")),
               entry(
                   "cli.pools",
                   Set.of(
+                      "host",
                       "filesystem",
                       "cli",
                       "cli.storage",
@@ -308,6 +321,7 @@ class LayersTest {
               entry(
                   "server",
                   Set.of(
+                      "host",
                       "policies",
                       "http",
                       "cluster.backup",

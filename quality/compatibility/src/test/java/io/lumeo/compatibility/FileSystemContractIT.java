@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Runs the [FileSystemContract] on every driver. Needs root.
 @Tag("filesystem")
+@Tag("host")
 @Tag("service")
 @Tag("docs")
 class FileSystemContractIT {

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Isolated("the guest has one processor, and its schedules and timeouts run in real time")
 @Tag("packaging")
 @Tag("bin")
+@Tag("host")
 @Tag("service")
 @Tag("server")
 @Tag("helper")

@@ -4,7 +4,7 @@ import io.lumeo.cli.CliSession;
 import io.lumeo.cli.DurationConverter;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.filesystem.FileSystemType;
-import io.lumeo.service.device.PersistentMounts;
+import io.lumeo.host.PersistentMounts;
 import io.lumeo.service.mount.MountService;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;

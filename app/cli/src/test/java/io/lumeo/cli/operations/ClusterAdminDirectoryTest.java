@@ -3,8 +3,8 @@ package io.lumeo.cli.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.lvm.HostFixture;
+import io.lumeo.host.StorageDirectories;
 import io.lumeo.lvm.SimulatedHost;
-import io.lumeo.service.environment.PoolDirectoryLocator;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -54,7 +54,7 @@ class ClusterAdminDirectoryTest {
 
     lumeo.ok("snapshot copy %s/home:photos@monday %s:lower".formatted(directory, cluster));
 
-    assertThat(PoolDirectoryLocator.containsPool(cluster)).isFalse();
+    assertThat(StorageDirectories.containsPool(cluster)).isFalse();
     assertThat(lumeo.ok("snapshot list %s:".formatted(cluster))).contains("monday");
   }
 }

@@ -7,11 +7,11 @@ import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.copies.objects.ObjectStores;
+import io.lumeo.host.StorageDirectories;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ServiceContext;
-import io.lumeo.service.environment.PoolDirectoryLocator;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.local.StorageSystemLocator;
 import io.lumeo.service.pool.NewPoolValidator;
@@ -113,8 +113,8 @@ public record SnapshotCopyDestination(String system, Optional<String> pool) {
   boolean needsPool() throws StorageException {
     var directory = StorageAddress.directoryOf(system).orElse(null);
     if (directory == null
-        || PoolDirectoryLocator.containsPool(directory)
-        || PoolDirectoryLocator.containsCluster(directory)) {
+        || StorageDirectories.containsPool(directory)
+        || StorageDirectories.containsCluster(directory)) {
       return false;
     }
     var parent = directory.toAbsolutePath().normalize().getParent();

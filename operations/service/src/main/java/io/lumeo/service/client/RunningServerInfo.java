@@ -6,6 +6,7 @@ import io.lumeo.common.UnixSockets;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.host.StorageDirectories;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -44,7 +45,7 @@ public record RunningServerInfo(
     Instant startedAt,
     @Nullable String networkNamespace) {
   /// The default name of the NBD socket in the directory.
-  public static final String SOCKET = "nbd.sock";
+  public static final String SOCKET = StorageDirectories.NBD_SOCKET;
 
   /// The timeout of the liveness check. A dead server refuses at once, so only a stopped or
   /// overloaded one is waited for.

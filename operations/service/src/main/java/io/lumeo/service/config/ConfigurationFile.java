@@ -7,8 +7,8 @@ import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.syntax.ConfigError;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
+import io.lumeo.host.StorageDirectories;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.service.environment.PoolDirectoryLocator;
 import io.lumeo.service.environment.ProcessEnvironment;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -77,8 +77,7 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
   /// The directory of the pool whose own configuration this is.
   private Optional<Path> pool() {
     return Optional.ofNullable(path.toAbsolutePath().normalize().getParent())
-        .filter(
-            dir -> path.endsWith(PoolConfigFiles.FILE) && PoolDirectoryLocator.containsPool(dir));
+        .filter(dir -> path.endsWith(PoolConfigFiles.FILE) && StorageDirectories.containsPool(dir));
   }
 
   /// Reads the configuration. Returns empty if it is given as `none` or the default file does not

@@ -7,6 +7,7 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
+import io.lumeo.host.StorageDirectories;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.environment.PoolDirectoryLocator;
 import io.lumeo.service.environment.ProcessEnvironment;
@@ -89,7 +90,7 @@ public final class PoolConfigFiles {
               directory + " is not a directory; specify a pool's directory")
           : noPool(directory);
     }
-    if (PoolDirectoryLocator.containsCluster(pool)) {
+    if (StorageDirectories.containsCluster(pool)) {
       return ownFile(pool);
     }
     if (named != null && covers(ConfigurationFile.of(named, environment), pool)) {
@@ -117,7 +118,7 @@ public final class PoolConfigFiles {
 
   /// The configuration of a pool that no file names. Nothing is written but the state directory.
   static ConfigurationFile initial(Path pool) throws IOException {
-    if (!PoolDirectoryLocator.containsPool(pool)) {
+    if (!StorageDirectories.containsPool(pool)) {
       throw noPool(pool);
     }
     try (var directory = TrustedDirectory.open(pool)) {
@@ -166,7 +167,7 @@ public final class PoolConfigFiles {
       }
       requireOwn(directory);
     }
-    if (!PoolDirectoryLocator.containsCluster(pool)) {
+    if (!StorageDirectories.containsCluster(pool)) {
       relocateIfMoved(pool);
     }
     return Optional.of(new ConfigurationFile(pool.resolve(FILE)));
@@ -214,7 +215,7 @@ public final class PoolConfigFiles {
   /// @throws IOException if a directory is inaccessible
   public static Optional<HostSettings> hostOf(Configuration configuration, Path pool)
       throws IOException {
-    if (PoolDirectoryLocator.containsCluster(pool)) {
+    if (StorageDirectories.containsCluster(pool)) {
       var cluster = readOfCluster(pool).hosts().getFirst().location();
       return configuration.hosts().stream()
           .filter(host -> isSame(host.location(), cluster))
@@ -254,7 +255,7 @@ public final class PoolConfigFiles {
     try (var directory = TrustedDirectory.open(pool)) {
       if (directory.foreignOwner().isPresent()
           || !Files.isWritable(pool)
-          || !PoolDirectoryLocator.containsPool(pool)) {
+          || !StorageDirectories.containsPool(pool)) {
         return Optional.empty();
       }
       requireOwn(directory);

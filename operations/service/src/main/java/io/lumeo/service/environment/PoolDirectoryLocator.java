@@ -1,8 +1,8 @@
 package io.lumeo.service.environment;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.host.StorageDirectories;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.thin.volume.PoolFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,20 +55,9 @@ public final class PoolDirectoryLocator {
 
   /// The pool for a working directory: the directory itself, or its `lumeo-data`.
   public static Optional<Path> poolIn(Path dir) {
-    return containsPool(dir)
+    return StorageDirectories.containsPool(dir)
         ? Optional.of(dir)
-        : Optional.of(dir.resolve(DEFAULT_DIRECTORY)).filter(PoolDirectoryLocator::containsPool);
-  }
-
-  /// Whether there is a pool in a directory, or the remains of one.
-  public static boolean containsPool(Path dir) {
-    var files = PoolFiles.in(dir);
-    return Files.exists(files.metadata()) || files.hasLostMetadata();
-  }
-
-  /// Whether a directory is that of a cluster: it has an administrator's credentials, and no pool.
-  public static boolean containsCluster(Path dir) {
-    return Files.exists(dir.resolve("admin/masters")) && !containsPool(dir);
+        : Optional.of(dir.resolve(DEFAULT_DIRECTORY)).filter(StorageDirectories::containsPool);
   }
 
   /// Rejects [a cluster directory][#containsCluster], including a working directory without the
@@ -78,7 +67,7 @@ public final class PoolDirectoryLocator {
   public static void rejectCluster(Path directory) throws StorageException {
     boolean isLacking = directory.equals(Path.of(DEFAULT_DIRECTORY)) && Files.notExists(directory);
     var dir = isLacking ? Path.of(".") : directory;
-    if (containsCluster(dir)) {
+    if (StorageDirectories.containsCluster(dir)) {
       var absolute = dir.toAbsolutePath().normalize().toString();
       throw new StorageException.InvalidArgument(
           "%s is a cluster directory, but this command requires a pool directory"

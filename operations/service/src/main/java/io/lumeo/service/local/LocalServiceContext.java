@@ -13,6 +13,7 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.SecretReader;
 import io.lumeo.configuration.settings.HostSettings;
+import io.lumeo.host.StorageDirectories;
 import io.lumeo.service.HostResults;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.StorageSystemHandle;
@@ -21,7 +22,6 @@ import io.lumeo.service.UserInteraction;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.config.FileConfigurationStore;
 import io.lumeo.service.config.PoolConfigFiles;
-import io.lumeo.service.environment.PoolDirectoryLocator;
 import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.state.StateDatabaseException;
@@ -219,8 +219,7 @@ public record LocalServiceContext(
                 selector.configuration(), selector.directory(), environment)
             : StorageAddress.directoryOf(system);
     return directory
-        .map(
-            it -> PoolDirectoryLocator.containsPool(it) || PoolDirectoryLocator.containsCluster(it))
+        .map(it -> StorageDirectories.containsPool(it) || StorageDirectories.containsCluster(it))
         .orElse(!system.isEmpty() || selector.selectsSystem());
   }
 

@@ -3,13 +3,13 @@ package io.lumeo.service.local;
 import io.lumeo.agent.ExclusiveSizeCache;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.host.StorageDirectories;
 import io.lumeo.service.ObservedSystem;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.UserInteraction;
 import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.config.PoolConfigFiles;
-import io.lumeo.service.environment.PoolDirectoryLocator;
 import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.storage.Inventory;
@@ -130,7 +130,7 @@ public record ResolvedStorageSystem(
   /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
   public Optional<String> missingAddressReason() throws StorageSystemException, IOException {
-    var pool = directory().filter(PoolDirectoryLocator::containsPool);
+    var pool = directory().filter(StorageDirectories::containsPool);
     if (pool.isEmpty()) {
       return Optional.empty();
     }
@@ -160,7 +160,7 @@ public record ResolvedStorageSystem(
   public void saveCounts(String pool, ExclusiveSizeCache counts) throws IOException {
     var directory = state.toAbsolutePath().getParent();
     if (directory != null
-        && PoolDirectoryLocator.containsPool(directory)
+        && StorageDirectories.containsPool(directory)
         && PoolConfigFiles.ownState(directory).isEmpty()) {
       throw new StorageException.Denied(
           "%s is read-only or belongs to another user".formatted(directory));

@@ -1,7 +1,7 @@
 package io.lumeo.service.local;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.service.device.AttachmentAwareStorageSystem;
+import io.lumeo.host.AttachmentAwareStorageSystem;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;

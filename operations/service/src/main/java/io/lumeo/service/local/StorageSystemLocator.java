@@ -5,12 +5,12 @@ import io.lumeo.block.TrustedDirectory;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.copies.objects.ObjectStores;
+import io.lumeo.host.StorageDirectories;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ObservedSystem.ConfiguredSystem;
 import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.config.PoolConfigFiles;
-import io.lumeo.service.environment.PoolDirectoryLocator;
 import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.storage.StorageSystemException;
@@ -279,7 +279,7 @@ public record StorageSystemLocator(ProcessEnvironment environment, StorageSystem
 
   private ResolvedStorageSystem inDirectory(String prefix, Path directory)
       throws StorageSystemException, IOException {
-    if (PoolDirectoryLocator.containsCluster(directory)) {
+    if (StorageDirectories.containsCluster(directory)) {
       var configuration = PoolConfigFiles.readOfCluster(directory);
       return located(
           prefix, new HostEntry(configuration.hosts().getFirst(), Optional.of(configuration)));
@@ -365,7 +365,7 @@ public record StorageSystemLocator(ProcessEnvironment environment, StorageSystem
 
   private Optional<Configuration> directoryConfiguration() throws IOException {
     var directory = defaultDirectory().filter(Files::isDirectory);
-    if (directory.isPresent() && PoolDirectoryLocator.containsCluster(directory.get())) {
+    if (directory.isPresent() && StorageDirectories.containsCluster(directory.get())) {
       return Optional.of(PoolConfigFiles.readOfCluster(directory.get()));
     }
     return directory.isPresent() && PoolConfigFiles.mayListOtherHosts(directory.get())

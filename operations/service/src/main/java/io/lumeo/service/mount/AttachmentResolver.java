@@ -1,18 +1,18 @@
 package io.lumeo.service.mount;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.host.Attachment;
+import io.lumeo.host.AttachmentStatus;
+import io.lumeo.host.Decryption;
+import io.lumeo.host.GatewayDirectory;
+import io.lumeo.host.LocalAttachmentController;
+import io.lumeo.host.RemoteVolume;
+import io.lumeo.host.VolumeMounter;
+import io.lumeo.host.VolumeSource;
 import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.client.RunningServerInfo;
-import io.lumeo.service.device.Attachment;
-import io.lumeo.service.device.AttachmentStatus;
-import io.lumeo.service.device.Decryption;
-import io.lumeo.service.device.GatewayDirectory;
-import io.lumeo.service.device.LocalAttachmentController;
-import io.lumeo.service.device.RemoteVolume;
-import io.lumeo.service.device.VolumeMounter;
-import io.lumeo.service.device.VolumeSource;
 import io.lumeo.service.environment.PoolDirectoryLocator;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.storage.StorageSystemException;

@@ -4,7 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
-import io.lumeo.service.device.PoolReference;
+import io.lumeo.host.PoolReference;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

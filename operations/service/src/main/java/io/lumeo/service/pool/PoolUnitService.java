@@ -7,10 +7,11 @@ import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.LocalCommandRunner;
+import io.lumeo.host.PoolReference;
+import io.lumeo.host.StorageDirectories;
+import io.lumeo.host.StorageUnits;
+import io.lumeo.host.VolumeMounter;
 import io.lumeo.service.client.RunningServerInfo;
-import io.lumeo.service.device.PoolReference;
-import io.lumeo.service.device.StorageUnits;
-import io.lumeo.service.device.VolumeMounter;
 import io.lumeo.service.environment.PoolDirectoryLocator;
 import io.lumeo.thin.volume.PoolFiles;
 import java.io.IOException;
@@ -79,7 +80,7 @@ public final class PoolUnitService {
   public InstalledUnit install(Path directory, Path launcher, List<String> options)
       throws IOException, InterruptedException {
     PoolDirectoryLocator.rejectCluster(directory);
-    if (!PoolDirectoryLocator.containsPool(directory)) {
+    if (!StorageDirectories.containsPool(directory)) {
       throw new StorageException.NotFound(
           "no pool found in %s; specify the directory of an existing pool".formatted(directory));
     }

@@ -3,9 +3,9 @@ package io.lumeo.service.mount;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.service.device.Attachment;
-import io.lumeo.service.device.AttachmentStatus;
-import io.lumeo.service.device.VolumeSource;
+import io.lumeo.host.Attachment;
+import io.lumeo.host.AttachmentStatus;
+import io.lumeo.host.VolumeSource;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.service.device.StorageUnits;
+import io.lumeo.host.StorageUnits;
 import io.lumeo.testing.ScriptedCommandRunner;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Mounts, exports and compares backups with the kernel and QEMU.
 @Tag("copies")
+@Tag("host")
 @Tag("service")
 class BackupMountIT {
   private static final int MIB = BackupRig.MIB;

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// An encrypted volume in a real Ceph cluster. Needs root.
 @Nightly
+@Tag("host")
 @Tag("service")
 class EncryptedCephVolumeIT {
   @Test

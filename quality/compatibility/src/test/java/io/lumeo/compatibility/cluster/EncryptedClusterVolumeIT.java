@@ -13,6 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// An encrypted volume in a cluster of real processes. Needs root.
 @Nightly
+@Tag("host")
 @Tag("service")
 class EncryptedClusterVolumeIT {
   @Test

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Boots a Debian machine that has a plain and an encrypted remote volume in its fstab. The server
 /// runs in the same guest, at an address that exists only while the network is online.
 @Nightly
+@Tag("host")
 @Tag("service")
 @Tag("bin")
 class RemoteMountAtBootIT {

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Mounts volumes over TLS, from a network namespace that is connected to the server's by a veth
 /// pair. Needs root.
+@Tag("host")
 @Tag("service")
 @Tag("nbd")
 @Tag("server")

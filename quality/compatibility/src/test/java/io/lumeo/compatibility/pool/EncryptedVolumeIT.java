@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Encrypted volumes of a pool, by FUSE and a loop device. Needs root.
+@Tag("host")
 @Tag("service")
 @Tag("filesystem")
 class EncryptedVolumeIT {

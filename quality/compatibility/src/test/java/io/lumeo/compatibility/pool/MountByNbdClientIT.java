@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests `lumeo volume mount` with kernel NBD devices. The server, the commands and the CSI driver
 /// all run in a guest.
 @Tag("cli")
+@Tag("host")
 @Tag("service")
 class MountByNbdClientIT {
   private UserModeLinuxGuest guest;

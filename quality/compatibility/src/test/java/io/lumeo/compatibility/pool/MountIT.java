@@ -29,6 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// `lumeo volume mount` on this machine, by FUSE and a loop device. Needs root and `/dev/fuse`.
 @Tag("cli")
+@Tag("host")
 @Tag("service")
 class MountIT {
   private static final int OTHER_USER = 54321;

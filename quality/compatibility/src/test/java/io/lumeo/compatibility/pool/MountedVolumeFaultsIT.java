@@ -29,6 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Mounted volumes of a pool, through crashes, stopped servers and mistakes. Needs root.
 @Tag("filesystem")
+@Tag("host")
 @Tag("service")
 class MountedVolumeFaultsIT {
   @TempDir private Path scratch;

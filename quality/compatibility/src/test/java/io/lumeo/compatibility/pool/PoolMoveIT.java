@@ -13,6 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Mounts, fstab, libvirt domains and policies follow a pool that moves, and a volume that is
 /// renamed. The machine's `/etc` is covered by an overlay.
+@Tag("host")
 @Tag("service")
 @Tag("server")
 @Tag("filesystem")

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// The holders of a pool's volume, with QEMU's NBD client as the guest. `HolderModelTest` has the
 /// random sequences.
+@Tag("host")
 @Tag("service")
 @Tag("nbd")
 @Tag("thin")

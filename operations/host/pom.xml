@@ -1,0 +1,46 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.lumeo</groupId>
+    <artifactId>lumeo</artifactId>
+    <version>0.3.0-SNAPSHOT</version>
+    <relativePath>../..</relativePath>
+  </parent>
+  <artifactId>host</artifactId>
+  <description>Attaches, mounts and supervises volumes on this host.</description>
+  <dependencies>
+    <dependency>
+      <groupId>io.lumeo</groupId>
+      <artifactId>filesystem</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
+      <artifactId>nbd</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
+      <artifactId>http</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
+      <artifactId>copies</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
+      <artifactId>thin</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
+      <artifactId>testing</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.awaitility</groupId>
+      <artifactId>awaitility</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+</project>

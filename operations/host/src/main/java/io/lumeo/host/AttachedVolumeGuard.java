@@ -1,0 +1,131 @@
+package io.lumeo.host;
+
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.filesystem.FileSystemSuperblock;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Plan;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+
+/// Rejects the changes that would break an attachment of this host or a file system. Ceph records
+/// no holders, and only this host knows the mount points.
+record AttachedVolumeGuard(StorageSystem driver, AttachmentAwareStorageSystem.Lookup attachments) {
+
+  /// @throws StorageSystemException.Busy if the change would break an attachment
+  void check(Change change) throws StorageSystemException {
+    var broken =
+        switch (change) {
+          case Change.SetPoolOptions c when Boolean.TRUE.equals(c.readOnly()) ->
+              all().stream().filter(status -> !status.attachment().source().readOnly()).toList();
+          case Change.SendPoolMessage c -> deletedBy(c);
+          default ->
+              change.disruptedVolumes().isEmpty()
+                  ? List.<AttachmentStatus>of()
+                  : attachments.find(change.disruptedVolumes()::contains);
+        };
+    if (!broken.isEmpty()) {
+      var status = broken.iterator().next();
+      throw new StorageSystemException.Busy(status.description(), status.releaseRemedy());
+    }
+  }
+
+  /// Checks what a valid plan does to a volume that is not attached.
+  ///
+  /// @return the plan, with a warning if it breaks a mount at boot
+  /// @throws StorageSystemException.Refused if it cuts off the end of a file system
+  Plan checkContent(Plan plan) throws StorageSystemException {
+
+    return switch (plan.change()) {
+      case Change.ShrinkVolume shrink when !plan.isEmpty() -> {
+        requireFileSystemFits(shrink);
+        yield plan;
+      }
+      case Change.RollBack rollback -> keyWarning(rollback).map(plan::withWarning).orElse(plan);
+      case Change.Trash _, Change.Delete _ ->
+          PersistentMounts.SYSTEM
+              .warningFor(plan.change().subject())
+              .map(plan::withWarning)
+              .orElse(plan);
+      default -> plan;
+    };
+  }
+
+  /// A rollback brings back the snapshot's LUKS header, and so its keys.
+  private Optional<String> keyWarning(Change.RollBack change) throws StorageSystemException {
+    var inventory = driver.basicInventory();
+    var volume = inventory.volume(change.volume()).orElse(null);
+    var snapshot = inventory.volume(change.snapshot()).orElse(null);
+    if (volume == null || snapshot == null) {
+      return Optional.empty();
+    }
+    try {
+      var current = VolumeKeys.of(driver, volume);
+      return VolumeKeys.of(driver, snapshot)
+          .filter(keys -> current.filter(keys::differFrom).isPresent())
+          .map(keys ->
+              "'%s' then needs %s; change its key again afterwards, or mounting it fails, also at boot"
+                  .formatted(volume.name(), keys.describe(SnapshotCopier.takenAt(snapshot))));
+    } catch (StorageSystemException unreadable) {
+      return Optional.of(
+          "cannot tell whether the current key opens the snapshot: " + unreadable.getMessage());
+    }
+  }
+
+  private void requireFileSystemFits(Change.ShrinkVolume change) throws StorageSystemException {
+    if (driver
+        .basicInventory()
+        .volume(change.volume())
+        .filter(it -> VolumeTags.isEncrypted(it.tags()))
+        .isPresent()) {
+      throw new StorageSystemException.Refused(
+          "cannot shrink an encrypted volume, because the size of its content is hidden; copy its files to a smaller volume");
+    }
+    if (change.sizeBytes() < FileSystemSuperblock.BYTES) {
+      return;
+    }
+    long neededBytes;
+    try (var start =
+        driver.open(
+            change.volume(), List.of(new VolumeRange(0, FileSystemSuperblock.BYTES)), false)) {
+      neededBytes =
+          new FileSystemSuperblock(start.read(0, FileSystemSuperblock.BYTES).slice())
+              .sizeBytes()
+              .orElse(0);
+    } catch (StorageSystemException.Unsupported _) {
+      return; // the plan warns that data is lost
+    }
+    if (neededBytes > change.sizeBytes()) {
+      throw new StorageSystemException.Refused(
+          "cannot shrink the volume to %s: its file system has %s"
+              .formatted(HumanFormat.bytes(change.sizeBytes()), HumanFormat.bytes(neededBytes)),
+          RemedyAction.ATTACH_VOLUME
+              .of()
+              .withInstruction(
+                  "get a device with '{command}', and shrink the file system with resize2fs or erase it with wipefs"));
+    }
+  }
+
+  /// A message names the device by its number, which only the details have.
+  private List<AttachmentStatus> deletedBy(Change.SendPoolMessage message)
+      throws StorageSystemException {
+    for (var status : all()) {
+      if (driver.details(status.attachment().id()).get("id") instanceof Number id
+          && message.deletes(id.longValue())) {
+        return List.of(status);
+      }
+    }
+    return List.of();
+  }
+
+  private Collection<AttachmentStatus> all() throws StorageSystemException {
+    var inventory = driver.basicInventory();
+    return attachments.find(uuid -> inventory.volume(uuid).isPresent());
+  }
+}

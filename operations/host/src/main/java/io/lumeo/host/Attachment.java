@@ -1,0 +1,131 @@
+package io.lumeo.host;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.json.OmitIfNull;
+import io.lumeo.problem.RemedyAction;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// The record of a volume that is attached to this host, by a command or a plug-in. Its device and
+/// mounts are not recorded, because the kernel knows them.
+///
+/// @param id the volume's UUID; other unique text if that is unknown
+/// @param name the volume's stored name, or the name of its export if there are no credentials to
+///   resolve it
+/// @param snapshot `VOLUME@SNAPSHOT`; null for a volume, or if it is unknown
+/// @param directory the real path of the directory of its pool or gateway; null if it has none
+/// @param owner the user who owns that directory, and thus controls the device
+/// @param decryption null to attach the volume's bytes as they are
+public record Attachment(
+    String id,
+    String name,
+    @Nullable String snapshot,
+    @Nullable String directory,
+    @Nullable String owner,
+    Purpose purpose,
+    VolumeSource source,
+    @OmitIfNull @Nullable Decryption decryption) {
+  /// An attachment that does not decrypt.
+  public Attachment(
+      String id,
+      String name,
+      @Nullable String snapshot,
+      @Nullable String directory,
+      @Nullable String owner,
+      Purpose purpose,
+      VolumeSource source) {
+    this(id, name, snapshot, directory, owner, purpose, source, null);
+  }
+
+  /// The use for which a volume is attached.
+  public enum Purpose {
+    /// A mount by the administrator. The attachment ends when it is unmounted.
+    MOUNT,
+    /// A plain block device, which shows exactly the volume's content.
+    DEVICE,
+    /// A file system that a plug-in or a running command mounts and releases.
+    MANAGED_MOUNT
+  }
+
+  /// Creates a record with the real path and the owner of `directory`.
+  ///
+  /// @throws IOException if the directory is inaccessible
+  public static Attachment of(
+      String id,
+      String name,
+      @Nullable String snapshot,
+      Optional<Path> directory,
+      Purpose purpose,
+      VolumeSource source)
+      throws IOException {
+    var real = directory.isPresent() ? directory.get().toRealPath() : null;
+    return new Attachment(
+        id,
+        name,
+        snapshot,
+        real == null ? null : real.toString(),
+        real == null ? null : Files.getOwner(real).getName(),
+        purpose,
+        source);
+  }
+
+  /// The name for messages: `VOLUME@SNAPSHOT` instead of an alias.
+  public String displayName() {
+    return displayName(name, snapshot);
+  }
+
+  public static String displayName(String name, @Nullable String snapshot) {
+    return snapshot == null || snapshot.endsWith("@" + name) ? name : snapshot;
+  }
+
+  /// Whether the journal is replayed into a temporary file, because the volume must not change.
+  boolean hasOverlay() {
+    return source.readOnly() && purpose != Purpose.DEVICE;
+  }
+
+  /// Whether the volume is its own device, without a [VolumeProxy].
+  public boolean isDirect() {
+    return source.isDevice() && !hasOverlay() && !decrypts();
+  }
+
+  public boolean decrypts() {
+    return decryption != null;
+  }
+
+  Attachment decrypted(Decryption how) {
+    return JsonRecordMapper.with(this, "decryption", how);
+  }
+
+  /// As [#decrypted], but rejects a logical volume: LVM would resize and snapshot it without its
+  /// proxy.
+  ///
+  /// @throws StorageException if it is a logical volume
+  public Attachment decryptedVolume(Decryption how) throws StorageException {
+    if (source.isDevice()) {
+      throw new StorageException.Unsupported(
+          "'%s' is decrypted by its host".formatted(displayName()),
+          RemedyAction.UNLOCK_VOLUME
+              .of(source.address().replaceFirst("^/dev/", ""), "FILE")
+              .withInstruction("run '{command}', and mount the device that it names"));
+    }
+    return decrypted(how);
+  }
+
+  /// Whether its volume is a [RemoteVolume].
+  boolean isRemote() {
+    return source.remote() != null;
+  }
+
+  /// Whether it was attached from this directory.
+  public boolean isFrom(Path other) {
+    try {
+      return directory != null && Files.isSameFile(Path.of(directory), other);
+    } catch (IOException _) {
+      return false; // the caller cannot reach one of them
+    }
+  }
+}

@@ -1,0 +1,272 @@
+package io.lumeo.host;
+
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.storage.FileSystemInfo;
+import io.lumeo.storage.ForwardingStorageSystem;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.IoExceptionMapper;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.VolumeIoCounters;
+import io.lumeo.storage.health.HealthCheckResult;
+import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanId;
+import io.lumeo.storage.plan.PlanOutcome;
+import io.lumeo.storage.plan.UnfinishedPlan;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Adds this host's [attachments][Attachment] to a storage system, whose driver knows only blocks.
+/// Inventories show their file systems, snapshots freeze them, growth and trims reach them, and
+/// changes that would break them are rejected. See `docs/design/attachments.md`.
+///
+/// It acts in the process that requests a change, which may have more privileges than the pool's
+/// server. Thread-safe.
+public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem {
+  private final AttachmentController attachments;
+  private final Optional<Path> poolDirectory;
+  private final Supplier<PlanId> planIds;
+
+  /// The names, by UUID, of the volumes that had an NBD or RBD client in the last inventory.
+  private volatile Map<String, String> openVolumes = Map.of();
+
+  private volatile boolean isLastPlanLocal;
+
+  /// @param poolDirectory distinguishes one of Lumeo's own pools from its copies, whose volumes
+  ///   have the same UUIDs
+  public AttachmentAwareStorageSystem(
+      StorageSystem driver,
+      AttachmentController attachments,
+      Optional<Path> poolDirectory,
+      Supplier<PlanId> planIds) {
+    super(driver);
+    this.attachments = attachments;
+    this.poolDirectory = poolDirectory;
+    this.planIds = planIds;
+  }
+
+  /// The system without this layer, for a client that has its own.
+  public static StorageSystem driverOf(StorageSystem system) {
+    return system instanceof AttachmentAwareStorageSystem layer ? layer.system : system;
+  }
+
+  @Override
+  public Inventory inventory() throws StorageSystemException {
+    return withAttachments(system.inventory());
+  }
+
+  @Override
+  public Inventory basicInventory() throws StorageSystemException {
+    return withAttachments(system.basicInventory());
+  }
+
+  @Override
+  public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
+      throws StorageSystemException {
+    var result = system.diagnose(advisors);
+    return new HealthCheckResult(
+        withAttachments(result.inventory()), result.problems(), result.exemptions());
+  }
+
+  @Override
+  public boolean isInUse(String volume) throws StorageSystemException {
+    return proxied(volume).isPresent() || system.isInUse(volume);
+  }
+
+  /// Adds the kernel's counters for attached volumes whose system counts no I/O. Those of a volume
+  /// that is its own device are read by the agent, on any host.
+  @Override
+  public Map<String, VolumeIoCounters> ioCounters(Inventory seen) throws StorageSystemException {
+    var counters = new HashMap<>(system.ioCounters(seen));
+    var uncounted =
+        seen.volumes().stream()
+            .map(Volume::uuid)
+            .filter(uuid -> !counters.containsKey(uuid))
+            .collect(Collectors.toSet());
+
+    try {
+      for (var status :
+          attached(it -> uncounted.contains(it.id()) && !it.source().isDevice()).values()) {
+        KernelIoCounterReader.SYSTEM
+            .read(status.device())
+            .ifPresent(io -> counters.put(status.attachment().id(), io));
+      }
+    } catch (IOException e) {
+      throw IoExceptionMapper.map("read the I/O counters of attached volumes", e);
+    }
+    return counters;
+  }
+
+  private Inventory withAttachments(Inventory inventory) throws StorageSystemException {
+    var uuids = inventory.volumes().stream().map(Volume::uuid).collect(Collectors.toSet());
+    var attached = attached(it -> uuids.contains(it.id()));
+    var open = new HashMap<String, String>();
+    for (var volume : inventory.volumes()) {
+      var address = volume.attributes().address();
+      if (volume.open()
+          && !volume.readOnly()
+          && (address == null ? volume.path() == null : !address.startsWith("/"))) {
+        open.put(volume.uuid(), volume.name());
+      }
+    }
+    openVolumes = open;
+    return attached.isEmpty()
+        ? inventory
+        : JsonRecordMapper.with(
+            inventory,
+            "volumes",
+            inventory.volumes().stream()
+                .map(volume -> withAttachment(volume, attached.get(volume.uuid())))
+                .toList());
+  }
+
+  private static Volume withAttachment(Volume volume, @Nullable AttachmentStatus status) {
+    if (status == null) {
+      return volume;
+    }
+    var fileSystem = status.fileSystem();
+    if (fileSystem == null) {
+      return status.attachment().isDirect() ? volume : JsonRecordMapper.with(volume, "open", true);
+    }
+    var uuid = volume.fileSystem() == null ? null : volume.fileSystem().uuid();
+    if (uuid != null) {
+      fileSystem = JsonRecordMapper.with(fileSystem, "uuid", uuid);
+    }
+    var waiting =
+        volume.open() || fileSystem.problem() != null
+            ? Optional.<String>empty()
+            : status.attachment().source().serverProblem();
+    if (waiting.isPresent()) {
+      fileSystem =
+          JsonRecordMapper.with(
+              fileSystem,
+              Map.of("state", FileSystemInfo.MountState.WAITING, "problem", waiting.get()));
+    }
+    return JsonRecordMapper.with(volume, Map.of("open", true, "fileSystem", fileSystem));
+  }
+
+  // --- changes
+
+  @Override
+  public Plan plan(Change change) throws StorageSystemException {
+    return guardedPlan(change, system::plan);
+  }
+
+  @Override
+  public Plan planFromCachedState(Change change) throws StorageSystemException {
+    return guardedPlan(change, system::planFromCachedState);
+  }
+
+  @Override
+  public Plan preview(Change change) throws StorageSystemException {
+    var executor = fileSystemExecutor(change);
+    return executor.isPresent() && change instanceof Change.ExtendVolume extend
+        ? executor.get().planExtension(extend, system::preview)
+        : system.preview(change);
+  }
+
+  private Plan guardedPlan(Change change, FileSystemChangeExecutor.Planner driver)
+      throws StorageSystemException {
+    guard().check(change);
+    var executor = fileSystemExecutor(change);
+    var plan =
+        executor.isPresent() ? executor.get().plan(change, driver, planIds) : driver.plan(change);
+    isLastPlanLocal = executor.isPresent() && !(plan.change() instanceof Change.ExtendVolume);
+    return guard().checkContent(freezer().markUnfreezable(plan, openVolumes, driver));
+  }
+
+  @Override
+  public boolean recordsChanges() {
+    return !isLastPlanLocal && system.recordsChanges();
+  }
+
+  @Override
+  public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
+    guard().check(plan.change()); // the confirmation may have taken a while
+    var executor = fileSystemExecutor(plan.change());
+    return executor.isPresent()
+        ? executor.get().apply(plan, progress)
+        : freezer().apply(plan, progress);
+  }
+
+  @Override
+  public PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress)
+      throws StorageSystemException {
+    guard().check(plan.plan().change());
+    return system.resume(plan, progress);
+  }
+
+  private AttachedVolumeGuard guard() {
+    return new AttachedVolumeGuard(system, this::proxied);
+  }
+
+  private SnapshotFreezer freezer() {
+    return new SnapshotFreezer(system, attachments, this::proxied);
+  }
+
+  /// Empty unless the change concerns the device or the mounted file system of an attachment.
+  private Optional<FileSystemChangeExecutor> fileSystemExecutor(Change change)
+      throws StorageSystemException {
+    Optional<AttachmentStatus> status =
+        switch (change) {
+          case Change.ExtendVolume _ -> proxied(change.subject());
+          case Change.GrowFileSystem _, Change.Trim _ ->
+              proxied(change.subject()).filter(it -> it.fileSystem() != null);
+          default -> Optional.empty();
+        };
+    return status.map(it -> new FileSystemChangeExecutor(system, attachments, it));
+  }
+
+  /// Finds the attachments that the driver cannot see.
+  @FunctionalInterface
+  interface Lookup {
+    /// Returns the attachments of the selected UUIDs, in the order of their UUIDs.
+    Collection<AttachmentStatus> find(Predicate<String> uuids) throws StorageSystemException;
+  }
+
+  private Optional<AttachmentStatus> proxied(String uuid) throws StorageSystemException {
+    return proxied(uuid::equals).stream().findFirst();
+  }
+
+  /// A logical volume is a device of the kernel, so LVM protects, freezes and grows it itself.
+  private Collection<AttachmentStatus> proxied(Predicate<String> uuids)
+      throws StorageSystemException {
+    return attached(it -> uuids.test(it.id()) && !it.isDirect()).values();
+  }
+
+  private Map<String, AttachmentStatus> attached(Predicate<Attachment> selected)
+      throws StorageSystemException {
+    try {
+      var byId = new TreeMap<String, AttachmentStatus>();
+      attachments
+          .list(selected.and(this::isOfThisSystem))
+          .forEach(status -> byId.put(status.attachment().id(), status));
+      return byId;
+    } catch (IOException e) {
+      throw IoExceptionMapper.map("determine which volumes are mounted", e);
+    }
+  }
+
+  /// If the directory of an attachment is gone, its pool has been moved rather than copied.
+  private boolean isOfThisSystem(Attachment attachment) {
+    return poolDirectory.isEmpty()
+        || attachment.directory() == null
+        || attachment.isFrom(poolDirectory.get())
+        || Files.notExists(Path.of(attachment.directory()));
+  }
+}

@@ -1,0 +1,216 @@
+package io.lumeo.host;
+
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.storage.FileSystemInfo;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.IoExceptionMapper;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanId;
+import io.lumeo.storage.plan.PlanOutcome;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/// Plans and applies the growth and trimming of one attached volume. The driver only extends the
+/// volume. The other steps can be repeated, so they need no journal.
+record FileSystemChangeExecutor(
+    StorageSystem driver, AttachmentController controller, AttachmentStatus status) {
+
+  /// One of the driver's methods for planning.
+  @FunctionalInterface
+  interface Planner {
+    Plan plan(Change change) throws StorageSystemException;
+  }
+
+  /// Plans an extension, a trim, or the growth of the file system.
+  Plan plan(Change change, Planner planner, Supplier<PlanId> ids) throws StorageSystemException {
+    if (change instanceof Change.ExtendVolume extend) {
+      var plan = planExtension(extend, planner);
+      // An earlier attempt may have extended only the volume.
+      return plan.isEmpty() && growsFileSystem(extend)
+          ? plan(new Change.GrowFileSystem(extend.volume()), planner, ids)
+          : plan;
+    }
+    var inventory = driver.basicInventory();
+    var pool = inventory.pool(volume(inventory).pool()).orElseThrow();
+    boolean trims = change instanceof Change.Trim;
+    if (trims && status.attachment().decrypts()) {
+      // Not an error, so that a policy can trim all volumes.
+      var note =
+          "'%s' is not trimmed: QEMU passes no discards through encryption"
+              .formatted(status.attachment().displayName());
+      return new Plan(
+          ids.get().text(),
+          driver.name(),
+          change,
+          pool.uuid(),
+          pool.sequence(),
+          List.of(),
+          List.of(),
+          List.of(),
+          List.of(note));
+    }
+    var verb = trims ? "trim" : "grow";
+    require(verb, trims ? writeObstacle() : growthObstacle());
+    if (trims && pool.options() != null && "ignore".equals(pool.options().discards())) {
+      throw new StorageSystemException.Refused(
+          "%s ignores discards, so a trim would free nothing; set its discards to passdown first"
+              .formatted(pool.name()));
+    }
+    var step =
+        new Plan.Step(
+            "%s the file system at %s".formatted(verb, status.mountPoints().getFirst()),
+            List.of(),
+            List.of());
+    return new Plan(
+        ids.get().text(),
+        driver.name(),
+        change,
+        pool.uuid(),
+        pool.sequence(),
+        List.of(status.description()),
+        List.of(step),
+        List.of(
+            trims
+                ? "the file system at %s is trimmed".formatted(status.mountPoints().getFirst())
+                : filled()),
+        List.of());
+  }
+
+  Plan planExtension(Change.ExtendVolume change, Planner planner) throws StorageSystemException {
+    if (change.fileSystem() == Change.FileSystemResize.GROW) {
+      require("grow", growthObstacle());
+    }
+    var plan = JsonRecordMapper.with(planner.plan(volumeOnly(change)), "change", change);
+    if (plan.isEmpty()) {
+      return plan;
+    }
+    if (growsFileSystem(change)) {
+      return JsonRecordMapper.with(
+          plan,
+          Map.of(
+              "expected",
+              Stream.concat(plan.expected().stream(), Stream.of(filled())).toList(),
+              "notes",
+              List.of()));
+    }
+    if (status.fileSystem() != null && change.fileSystem() != Change.FileSystemResize.LEAVE) {
+      return plan.withWarning(
+          "the file system keeps its size until its next mount:  "
+              + growthObstacle().orElseThrow());
+    }
+    return deviceObstacle()
+        .map(reason -> plan.withWarning("%s keeps its size: %s".formatted(status.device(), reason)))
+        .orElse(plan);
+  }
+
+  PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
+    if (plan.change() instanceof Change.ExtendVolume extend) {
+      return extend(plan, extend, progress);
+    }
+    if (plan.isEmpty()) {
+      return new PlanOutcome(
+          plan.id(), PlanOutcome.Result.UNCHANGED, List.of(uuid()), List.of(), plan.notes());
+    }
+    var title = plan.steps().getFirst().title();
+    progress.report(title, 0, 1);
+    try {
+      if (plan.change() instanceof Change.Trim) {
+        controller.trim(uuid());
+      } else {
+        controller.grow(uuid(), volume(driver.basicInventory()).sizeBytes(), true);
+      }
+    } catch (IOException e) {
+      throw IoExceptionMapper.map(title, e);
+    }
+    progress.report("done", 1, 1);
+    return new PlanOutcome(
+        plan.id(), PlanOutcome.Result.DONE, List.of(uuid()), plan.expected(), List.of());
+  }
+
+  private PlanOutcome extend(Plan plan, Change.ExtendVolume change, ProgressMonitor progress)
+      throws StorageSystemException {
+    var outcome = driver.apply(JsonRecordMapper.with(plan, "change", volumeOnly(change)), progress);
+    if (deviceObstacle().isPresent()) {
+      return outcome;
+    }
+    boolean grows = growsFileSystem(change);
+    try {
+      controller.grow(uuid(), change.sizeBytes(), grows);
+    } catch (IOException e) {
+      throw new StorageSystemException.PartiallyApplied(
+          "'%s' now has %s, but its device or file system did not grow: %s; resize it to that size again"
+              .formatted(
+                  status.attachment().displayName(),
+                  HumanFormat.bytes(change.sizeBytes()),
+                  e.getMessage()),
+          e);
+    }
+    return grows ? outcome.withEffect(filled()) : outcome;
+  }
+
+  private boolean growsFileSystem(Change.ExtendVolume change) {
+    return change.fileSystem() != Change.FileSystemResize.LEAVE && growthObstacle().isEmpty();
+  }
+
+  private void require(String verb, Optional<String> obstacle) throws StorageSystemException {
+    if (obstacle.isPresent()) {
+      var message =
+          "cannot %s the file system of '%s': %s"
+              .formatted(verb, status.attachment().displayName(), obstacle.get());
+      throw status.controllable()
+          ? new StorageSystemException.Refused(message)
+          : new StorageSystemException.Denied(message);
+    }
+  }
+
+  private Optional<String> growthObstacle() {
+    return writeObstacle().or(() -> Optional.ofNullable(status.growthObstacle()));
+  }
+
+  private Optional<String> writeObstacle() {
+    return deviceObstacle()
+        .or(() ->
+            status.is(FileSystemInfo.MountState.READ_WRITE)
+                ? Optional.empty()
+                : Optional.of("it is not mounted writable"));
+  }
+
+  private Optional<String> deviceObstacle() {
+    if (!status.controllable()) {
+      return Optional.of("this requires root; use sudo, or start the service lumeo-helper");
+    }
+    return Optional.ofNullable(status.fileSystem())
+        .map(FileSystemInfo::problem)
+        .or(status.attachment().source()::serverProblem);
+  }
+
+  private String filled() {
+    return "the file system at %s fills the volume".formatted(status.mountPoints().getFirst());
+  }
+
+  private Volume volume(Inventory inventory) throws StorageSystemException {
+    return inventory
+        .volume(uuid())
+        .orElseThrow(() ->
+            new StorageSystemException.NotFound("volume %s does not exist".formatted(uuid())));
+  }
+
+  private String uuid() {
+    return status.attachment().id();
+  }
+
+  private static Change volumeOnly(Change.ExtendVolume change) {
+    return new Change.ExtendVolume(
+        change.volume(), change.sizeBytes(), Change.FileSystemResize.LEAVE);
+  }
+}

@@ -1,0 +1,38 @@
+package io.lumeo.host;
+
+import io.lumeo.common.text.UnitFormat;
+import io.lumeo.storage.VolumeIoCounters;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// Reads the I/O counters of a block device of this host. The format is in the kernel's
+/// Documentation/block/stat.rst.
+///
+/// @param directory has a subdirectory for each device
+record KernelIoCounterReader(Path directory) {
+  static final KernelIoCounterReader SYSTEM =
+      new KernelIoCounterReader(Path.of("/sys/class/block"));
+
+  /// The counters of a device such as `/dev/nbd0`; empty if it no longer exists.
+  Optional<VolumeIoCounters> read(String device) throws IOException {
+    try {
+      var line = Files.readString(directory.resolve(Path.of(device).getFileName()).resolve("stat"));
+      long[] fields =
+          Stream.of(line.strip().split("\\s+", -1)).mapToLong(Long::parseUnsignedLong).toArray();
+      return Optional.of(
+          new VolumeIoCounters(
+              fields[0],
+              fields[2] * UnitFormat.SECTOR_BYTES,
+              fields[3],
+              fields[4],
+              fields[6] * UnitFormat.SECTOR_BYTES,
+              fields[7]));
+    } catch (NoSuchFileException _) {
+      return Optional.empty(); // it was detached
+    }
+  }
+}

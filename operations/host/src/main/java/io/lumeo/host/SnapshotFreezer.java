@@ -1,0 +1,156 @@
+package io.lumeo.host;
+
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.storage.FileSystemInfo;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.ChangeAuditContext;
+import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanOutcome;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+
+/// Freezes the file systems of attached volumes around a snapshot or clone. If a volume is in use
+/// and cannot be frozen, its snapshot is still taken, with a warning and the tag
+/// [VolumeTags#CRASH_CONSISTENT].
+record SnapshotFreezer(
+    StorageSystem driver,
+    AttachmentController controller,
+    AttachmentAwareStorageSystem.Lookup attachments) {
+
+  /// Marks the snapshots of volumes that are used by a virtual machine or on another host.
+  ///
+  /// @param open the names, by UUID, of the volumes that have a client
+  Plan markUnfreezable(
+      Plan plan, Map<String, String> open, FileSystemChangeExecutor.Planner planner)
+      throws StorageSystemException {
+    var snapshots = new ArrayList<Change.CreateSnapshot>();
+    var warnings = new ArrayList<String>();
+    for (var snapshot : snapshotsOf(plan.change())) {
+      var name = open.get(snapshot.volume());
+      var tags = new TreeSet<>(snapshot.tags());
+      if (name != null
+          && !tags.contains(VolumeTags.QUIESCED)
+          && attachments.find(snapshot.volume()::equals).isEmpty()) {
+        tags.add(VolumeTags.CRASH_CONSISTENT);
+        warnings.add(
+            warning("snapshot", name, "Lumeo cannot freeze the client that uses the volume"));
+      }
+      snapshots.add(JsonRecordMapper.with(snapshot, "tags", tags));
+    }
+    if (warnings.isEmpty()) {
+      return plan;
+    }
+    var marked =
+        planner.plan(
+            plan.change() instanceof Change.CreateSnapshot
+                ? snapshots.getFirst()
+                : new Change.CreateSnapshots(snapshots));
+    return marked.withWarning(String.join("; ", warnings));
+  }
+
+  /// Applies any plan, and freezes the volumes that it snapshots or clones.
+  PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
+    boolean isClone = plan.change() instanceof Change.CreateClone;
+    var origins =
+        isClone
+            ? List.of(plan.change().subject())
+            : snapshotsOf(plan.change()).stream().map(Change.CreateSnapshot::volume).toList();
+    if (origins.isEmpty()) {
+      return driver.apply(plan, progress);
+    }
+    var frozen = new LinkedHashMap<Attachment, Closeable>();
+    var failures = new LinkedHashMap<Attachment, String>();
+    PlanOutcome outcome;
+    try {
+      // All processes use this order, so overlapping groups do not deadlock.
+      for (var status : attachments.find(origins::contains)) {
+        try {
+          frozen.put(status.attachment(), freeze(status));
+        } catch (IOException e) {
+          failures.put(status.attachment(), String.valueOf(e.getMessage()));
+        }
+      }
+      outcome = driver.apply(plan, progress);
+    } finally {
+      frozen.forEach((attachment, freeze) -> {
+        try {
+          freeze.close();
+        } catch (IOException e) {
+          failures.put(attachment, String.valueOf(e.getMessage()));
+        }
+      });
+    }
+    for (var failure : failures.entrySet()) {
+      outcome =
+          outcome.withWarning(
+              warning(
+                  isClone ? "clone" : "snapshot",
+                  failure.getKey().displayName(),
+                  failure.getValue()));
+    }
+    return failures.isEmpty() || isClone
+        ? outcome
+        : tag(outcome, failures.keySet().stream().map(Attachment::id).toList());
+  }
+
+  /// Does not wait for a device that is known not to respond.
+  private Closeable freeze(AttachmentStatus status) throws IOException {
+    var source = status.attachment().source();
+    if (source.readOnly()) {
+      return () -> {};
+    }
+    var problem =
+        Optional.ofNullable(status.fileSystem())
+            .map(FileSystemInfo::problem)
+            .or(source::serverProblem);
+    if (problem.isPresent()) {
+      throw new IOException(problem.get());
+    }
+    return controller.freeze(status.attachment().id());
+  }
+
+  /// The snapshots exist, so a failure here is only a warning.
+  private PlanOutcome tag(PlanOutcome outcome, List<String> origins) {
+    try {
+      for (var volume : driver.basicInventory().volumes()) {
+        if (outcome.volumes().contains(volume.uuid())
+            && volume.isSnapshot()
+            && origins.contains(volume.origin())) {
+          var change =
+              new Change.SetTags(
+                  volume.uuid(),
+                  new TreeSet<>(Set.of(VolumeTags.CRASH_CONSISTENT)),
+                  new TreeSet<>());
+          new ChangeAuditContext("snapshot.tag", "mark it as crash-consistent")
+              .apply(driver, driver.plan(change), ProgressMonitor.none());
+        }
+      }
+      return outcome;
+    } catch (StorageSystemException e) {
+      return outcome.withWarning("it could not be tagged as such: " + e.getMessage());
+    }
+  }
+
+  private static String warning(String kind, String volume, String reason) {
+    return "the %s of '%s' is only crash-consistent: %s".formatted(kind, volume, reason);
+  }
+
+  private static List<Change.CreateSnapshot> snapshotsOf(Change change) {
+    return switch (change) {
+      case Change.CreateSnapshot one -> List.of(one);
+      case Change.CreateSnapshots group -> group.snapshots();
+      default -> List.of();
+    };
+  }
+}

@@ -1,0 +1,290 @@
+package io.lumeo.host;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedDirectory;
+import io.lumeo.common.RetryWindow;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.filesystem.FileSystemTools;
+import io.lumeo.filesystem.MountTable;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.FileSystemInfo;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/// Attaches, checks and mounts volumes on this host, for commands, fstab and plug-ins. Requires
+/// root. Thread-safe.
+public final class VolumeMounter {
+  private static final DeviceAttacher DEVICES = DeviceAttacher.SYSTEM;
+  private static final LocalAttachmentController ATTACHMENTS = LocalAttachmentController.SYSTEM;
+  private static final FileSystemTools FILE_SYSTEMS = DEVICES.fileSystems();
+
+  /// More than ext4 leaves unused at the end of a device.
+  private static final long MIN_OFFLINE_GROWTH_BYTES = 16L << 20;
+
+  /// Decides what is mounted from a device, and may format it.
+  @FunctionalInterface
+  public interface ContentPolicy<E extends Exception> {
+    /// Returns the type of the file system.
+    ///
+    /// @throws E if the content must not be mounted
+    /// @throws IOException if the device cannot be read or formatted
+    String prepare(Path device) throws E, IOException;
+  }
+
+  private VolumeMounter() {}
+
+  /// Checks that the caller is root.
+  ///
+  /// @throws StorageException if it is not
+  public static void requireRoot() throws StorageException {
+    if (!TrustedDirectory.callerIsRoot()) {
+      throw new StorageException.Denied(
+          "mounting and unmounting require root; run the command again with sudo");
+    }
+  }
+
+  /// Checks that no volume is attached from a pool.
+  ///
+  /// @throws StorageException.Busy if one is
+  public static void requireNoAttachment(Path directory) throws IOException {
+    var attached = LocalAttachmentController.SYSTEM.list(it -> it.isFrom(directory));
+    if (!attached.isEmpty()) {
+      throw new StorageException.Busy(
+          attached.getFirst().description(), attached.getFirst().releaseRemedy());
+    }
+  }
+
+  /// Mounts a volume, unless it is mounted there and works. A writable file system is checked
+  /// first, and grown to fill the volume. A failure leaves nothing behind but the mount point.
+  ///
+  /// @param mountPoint a [canonical][#canonical] path
+  /// @param warnings receives what went wrong without preventing the mount
+  /// @return the device
+  /// @throws IOException if it cannot be attached, checked or mounted
+  /// @throws E if the policy rejects its content
+  public static <E extends Exception> Path mount(
+      Attachment attachment,
+      Path mountPoint,
+      List<String> options,
+      ContentPolicy<E> content,
+      Consumer<String> warnings)
+      throws E, IOException {
+    try (var _ = DEVICES.lockSequence(attachment.id())) {
+      releaseIfUnusable(attachment.id(), mountPoint, warnings);
+      var existing = DEVICES.device(attachment.id());
+      var table = MountTable.read();
+      var mounted = table.at(mountPoint.toString());
+      if (mounted.isPresent()
+          && (existing.isEmpty() || !table.of(existing.get()).contains(mounted.get()))) {
+        throw new StorageException.AlreadyExists(
+            "something else is mounted at %s; unmount it first".formatted(mountPoint));
+      }
+      var device = DEVICES.attach(attachment);
+      try {
+        if (mounted.isEmpty()) {
+          mountDevice(attachment, device, content.prepare(device), mountPoint, options, warnings);
+        }
+      } catch (Exception e) {
+        try (Closeable _ = existing.isEmpty() ? () -> DEVICES.detach(attachment.id()) : null) {
+          throw e;
+        }
+      }
+      if (attachment.purpose() == Attachment.Purpose.MOUNT) {
+        DEVICES.detachWhenUnused(attachment, device);
+      }
+      return device;
+    }
+  }
+
+  /// Releases a dead mount that has no user, and what an interrupted command has left.
+  private static void releaseIfUnusable(String id, Path mountPoint, Consumer<String> warnings)
+      throws IOException {
+    var status = ATTACHMENTS.find(id).orElse(null);
+    if (status == null) {
+      return;
+    }
+    var fileSystem = status.fileSystem();
+    if (fileSystem == null
+        && status.attachment().purpose() == Attachment.Purpose.MOUNT
+        && DeviceAttacher.isUnclaimed(Path.of(status.device()))) {
+      DEVICES.detach(id);
+    } else if (fileSystem != null && status.is(FileSystemInfo.MountState.FAILED)) {
+      var failure =
+          "the mount of '%s' has failed: %s"
+              .formatted(status.attachment().displayName(), fileSystem.problem());
+      var other =
+          status.mountPoints().stream()
+              .filter(path -> !isPropagated(path, mountPoint.toString()))
+              .findFirst();
+      if (other.isPresent()) {
+        throw new StorageException.Busy(
+            "%s; it is replaced once %s is unmounted".formatted(failure, other.get()));
+      }
+      release(status, false);
+      warnings.accept(failure + "; mounting it again");
+    }
+  }
+
+  private static void mountDevice(
+      Attachment attachment,
+      Path device,
+      String type,
+      Path mountPoint,
+      List<String> options,
+      Consumer<String> warnings)
+      throws IOException {
+    boolean writable = !attachment.source().readOnly();
+    long unusedBytes = 0;
+    if (writable && !options.contains("ro") && DeviceAttacher.isUnclaimed(device)) {
+      requireConsistent(attachment, device, type);
+      unusedBytes = FILE_SYSTEMS.unusedDeviceBytes(device);
+    }
+    boolean growsOnline = FILE_SYSTEMS.growthObstacle(type).isEmpty();
+    if (!growsOnline && unusedBytes >= MIN_OFFLINE_GROWTH_BYTES) {
+      tryToGrow(() -> FILE_SYSTEMS.growUnmountedExt(device), warnings);
+    }
+    var all = new ArrayList<>(options);
+    if (!writable) {
+      all.add("ro");
+    } else if (attachment.decrypts() && type.equals("ext4")) {
+      all.addFirst("noinit_itable"); // encrypted zeroes would take 1.6% of the volume's size
+    }
+    Files.createDirectories(mountPoint);
+    FILE_SYSTEMS.mount(device, type, writable, mountPoint, all);
+    if (growsOnline && unusedBytes > 0) {
+      tryToGrow(() -> ATTACHMENTS.grow(attachment.id(), 0, true), warnings);
+    }
+  }
+
+  /// Checks an unmounted file system before it is mounted writable.
+  ///
+  /// @throws StorageException.Damaged if it needs a manual repair
+  public static void requireConsistent(Attachment attachment, Path device, String type)
+      throws IOException {
+    var errors = FILE_SYSTEMS.repair(device, type);
+    if (errors.isPresent()) {
+      throw new StorageException.Damaged(
+          "the file system of '%s' has errors that need a manual repair (%s)"
+              .formatted(attachment.displayName(), errors.get()),
+          RemedyAction.ATTACH_VOLUME
+              .of(attachment.displayName())
+              .withInstruction(
+                  "take a snapshot, get a device with '{command}', and run e2fsck on it"));
+    }
+  }
+
+  /// An attempt to grow a file system.
+  public interface Growth {
+    /// Grows it.
+    ///
+    /// @throws IOException if it keeps its size
+
+    void run() throws IOException;
+  }
+
+  /// A full pool must not keep a volume from being mounted.
+  public static void tryToGrow(Growth growth, Consumer<String> warnings) {
+    try {
+      growth.run();
+    } catch (IOException e) {
+      warnings.accept("the file system does not fill its volume: " + e.getMessage());
+    }
+  }
+
+  /// Removes all mounts of an attachment, and detaches it.
+  ///
+  /// @param force whether to discard cached writes if its server is not running
+  /// @throws StorageException.Busy if a program or container uses it
+  public static void unmount(String id, boolean force) throws IOException {
+    requireRoot();
+    try (var _ = DEVICES.lockSequence(id)) {
+      var status = ATTACHMENTS.find(id);
+      if (status.isPresent()) {
+        release(status.get(), force);
+      }
+    }
+  }
+
+  private static void release(AttachmentStatus status, boolean force) throws IOException {
+    var attachment = status.attachment();
+    var device = Path.of(status.device());
+    requireNoContainer(status);
+    DEVICES.recover(attachment);
+    var problem = DEVICES.problem(attachment);
+    if (problem.isPresent()) {
+      boolean mayHaveWrites =
+          !attachment.source().readOnly() && !status.is(FileSystemInfo.MountState.FAILED);
+      if (mayHaveWrites && !force) {
+        throw new StorageException.Busy(
+            "cannot flush '%s': %s; start its server, or discard unwritten data with --force"
+                .formatted(attachment.displayName(), problem.get()));
+      }
+      DEVICES.abort(attachment.id());
+    }
+    ATTACHMENTS.thawIfAbandoned(attachment.id(), device);
+    for (var mountPoint : status.mountPoints().reversed()) {
+      var table = MountTable.read();
+      // An earlier unmount may have propagated to it, or another file system may cover it.
+      if (table.at(mountPoint).filter(table.of(device)::contains).isPresent()) {
+        FILE_SYSTEMS.unmount(mountPoint);
+      }
+    }
+    DEVICES.detach(attachment.id());
+  }
+
+  /// Unmounting on the host would succeed, and leave the container's mount unmonitored. A container
+  /// that is starting holds a copy of every mount for a moment.
+  private static void requireNoContainer(AttachmentStatus status) throws IOException {
+    var retries = new RetryWindow(Duration.ofSeconds(3), Duration.ofMillis(200));
+    var device = Path.of(status.device());
+    for (var user = container(device); user.isPresent(); user = container(device)) {
+      if (!retries.awaitNextAttempt()) {
+        throw new StorageException.Busy(
+            "'%s' is in use at %s; stop that first"
+                .formatted(status.attachment().displayName(), user.get()));
+      }
+    }
+  }
+
+  /// Describes a mount in another namespace that would outlast those in this one.
+  private static Optional<String> container(Path device) throws IOException {
+    var ownMounts = MountTable.read().of(device);
+    for (var namespace : MountTable.readOtherNamespaces().entrySet()) {
+      for (var mount : namespace.getValue().of(device)) {
+        if (ownMounts.stream()
+            .noneMatch(own ->
+                own.propagates() == mount.propagates()
+                    && isPropagated(mount.target(), own.target()))) {
+          return Optional.of(
+              "%s in the container of process %s"
+                  .formatted(HumanFormat.sanitize(mount.target()), namespace.getKey().getName(1)));
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  /// Mount propagation also shows a mount below each bind mount of one of its ancestors.
+  public static boolean isPropagated(String mountPoint, String original) {
+    return mountPoint.endsWith(
+        original.substring(Math.max(0, original.lastIndexOf('/', original.lastIndexOf('/') - 1))));
+  }
+
+  /// The path as the mount table has it. It need not exist, and may be a dead mount.
+  ///
+  /// @throws IOException if an ancestor is inaccessible
+  public static Path canonical(Path path) throws IOException {
+    var absolute = path.toAbsolutePath();
+    var parent = absolute.getParent();
+    return parent == null || Files.exists(absolute)
+        ? absolute.toRealPath()
+        : canonical(parent).resolve(absolute.getFileName()).normalize();
+  }
+}

@@ -1,0 +1,393 @@
+package io.lumeo.host;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.block.holder.HolderLifetime;
+import io.lumeo.block.holder.LegacyHolderTags;
+import io.lumeo.block.holder.VolumeHolder;
+import io.lumeo.common.UnixSockets;
+import io.lumeo.common.json.Json;
+import io.lumeo.filesystem.SysfsBlockDevice;
+import io.lumeo.nbd.NbdControlRequest;
+import io.lumeo.nbd.NbdControlRequest.Operation;
+import io.lumeo.nbd.NbdExportName;
+import io.lumeo.nbd.client.NbdClient;
+import io.lumeo.nbd.client.NbdRefusalException;
+import io.lumeo.storage.naming.RbdAddress;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.net.UnixDomainSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// The origin of an attached device's data.
+///
+/// @param address a block device, an NBD URI, or an [RbdAddress]
+/// @param generation the sequence number of a block device. An NBD export has one only if 0.2.0 has
+///   attached it
+/// @param claim the ID of its [VolumeHolder] at an NBD server; or null
+/// @param remote null unless the volume is reached over TLS
+public record VolumeSource(
+    String address,
+    boolean readOnly,
+    @Nullable Long generation,
+    @Nullable String claim,
+    @Nullable RemoteVolume remote) {
+  /// That of the server's handshake.
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+  private static final String TLS_OBJECT = "tls";
+  private static final Pattern UNIX = Pattern.compile("nbd\\+unix:///([^?]*)\\?socket=(.+)");
+  private static final Pattern TCP = Pattern.compile("nbd://\\[?([^/\\]]+)]?:(\\d+)/(.*)");
+
+  /// A source without a holder: a device, or the export of a temporary server.
+  public VolumeSource(String address, boolean readOnly) {
+    this(address, readOnly, null, null, null);
+  }
+
+  public static VolumeSource of(RemoteVolume volume, boolean readOnly) {
+    return new VolumeSource(volume.address(), readOnly, null, null, volume).held();
+  }
+
+  /// An export of the NBD server at a Unix socket.
+  public static VolumeSource nbd(String socket, String export, boolean readOnly) {
+    return new VolumeSource(
+            "nbd+unix:///%s?socket=%s".formatted(URLEncoder.encode(export, UTF_8), socket),
+            readOnly)
+        .held();
+  }
+
+  /// A volume at its own address. An NBD export is opened by UUID, so that a reconnection cannot
+  /// reach another volume that has taken its name.
+  public static VolumeSource of(String address, String uuid, boolean readOnly) {
+    return new VolumeSource(
+            address.replaceFirst(
+                "^(nbd[^:]*://[^/]*/)[^?]*", "$1" + Matcher.quoteReplacement(uuid)),
+            readOnly)
+        .held();
+  }
+
+  /// Returns this source for one attachment only: with a new holder ID, or the current block
+  /// device.
+  VolumeSource pinned() throws IOException {
+    if (isDevice()) {
+      return new VolumeSource(address, readOnly, deviceSequence(), null, null);
+    }
+    return claim == null ? this : held();
+  }
+
+  private VolumeSource held() {
+    return address.startsWith("nbd")
+        ? new VolumeSource(address, readOnly, null, UUID.randomUUID().toString(), remote)
+        : this;
+  }
+
+  /// Records the holder at its NBD server. No other server knows its ID, so a connection that is
+  /// redirected to another one gets no data.
+  ///
+  /// @param record a file that exists as long as the attachment
+  /// @param owner the user who must be serving a Unix socket; null for any
+  /// @throws StorageException.Busy if the volume has another writer
+  void acquire(Path record, @Nullable String owner) throws IOException {
+    if (claim != null) {
+      var _ =
+          control(
+              remote != null && remote.takeOver() ? Operation.TAKE_OVER : Operation.ATTACH,
+              holder(remote == null ? HolderLifetime.ofPath(record) : null),
+              owner);
+    }
+  }
+
+  /// Tells the server that the attachment has ended. One on this host also notices that by itself.
+  /// Idempotent.
+  void release() throws IOException {
+    if (hasHolder() && (remote != null || serverProblem().isEmpty())) {
+      var _ = control(Operation.RELEASE, holder(null), null);
+    }
+  }
+
+  /// Whether its server says that it was detached by force, so that all its I/O fails.
+  public boolean isDetached() {
+    try {
+      if (hasHolder()) {
+        var _ = control(Operation.CHECK, holder(null), null);
+      }
+      return false;
+    } catch (IOException e) {
+      return e instanceof StorageException.NotFound;
+    }
+  }
+
+  private boolean hasHolder() {
+    return claim != null && (generation == null || remote != null);
+  }
+
+  private VolumeHolder holder(@Nullable HolderLifetime lifetime) throws IOException {
+    var id = Objects.requireNonNull(claim);
+    return LegacyHolderTags.parse(id)
+        .orElse(
+            new VolumeHolder(
+                id,
+                VolumeHolder.Kind.ATTACHMENT,
+                readOnly ? VolumeHolder.Access.READER : VolumeHolder.Access.WRITER,
+                "",
+                VolumeHolder.hostName(),
+                RemoteVolume.machine(),
+                "",
+                lifetime));
+  }
+
+  private NbdControlRequest.ControlReply control(
+      Operation operation, @Nullable VolumeHolder holder, @Nullable String owner)
+      throws IOException {
+    if (remote != null) {
+      return remote.control(operation, holder);
+    }
+    var export = export().orElseThrow(this::unsupported);
+    try {
+      return withTimeout(() ->
+          NbdClient.control(
+              export.server(),
+              new NbdControlRequest(operation, export.name(), holder),
+              null,
+              owner));
+    } catch (NbdRefusalException e) {
+      throw new StorageException.Busy(RemoteVolume.printable(e.reason()));
+    } catch (StorageException | InterruptedIOException e) {
+      throw e;
+    } catch (IOException e) {
+      throw new StorageException.Failed(
+          "cannot reach %s: %s; check its server".formatted(address, e.getMessage()));
+    }
+  }
+
+  /// Makes a call to a server that may never answer.
+  static <T> T withTimeout(Callable<T> call) throws IOException {
+    var task = new FutureTask<>(call);
+    Thread.ofPlatform().daemon().start(task);
+    try {
+      return task.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof IOException failure ? failure : new IOException(e);
+    } catch (TimeoutException e) {
+      throw new IOException("no answer within %d s".formatted(TIMEOUT.toSeconds()), e);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted");
+    } finally {
+      task.cancel(true); // closes the socket
+    }
+  }
+
+  /// Whether both name the same volume at the same server, in the same mode.
+  boolean isSameAs(VolumeSource other) {
+    return readOnly == other.readOnly
+        && (export().isPresent() ? export().equals(other.export()) : address.equals(other.address));
+  }
+
+  /// The arguments for QEMU that [#blockdev] refers to.
+  List<String> tlsArguments() {
+    return remote == null
+        ? List.of()
+        : List.of(
+            "--object",
+            Json.writeString(
+                Map.of(
+                    "qom-type",
+                    "tls-creds-x509",
+                    "id",
+                    TLS_OBJECT,
+                    "endpoint",
+                    "client",
+                    "dir",
+                    remote.credentials())));
+  }
+
+  /// The block device, unless it is gone or another has taken its path.
+  Optional<Path> device() throws IOException {
+    var node = Path.of(address);
+    return Files.exists(node) && Objects.equals(generation, deviceSequence())
+        ? Optional.of(node.toRealPath())
+        : Optional.empty();
+  }
+
+  private @Nullable Long deviceSequence() throws IOException {
+    return SysfsBlockDevice.of(Path.of(address)).sequence().orElse(null);
+  }
+
+  /// Whether a new connection would get this size. A gateway learns it with its next heartbeat.
+  boolean hasGrownTo(long sizeBytes) throws IOException {
+    // The root helper has no network access.
+    return socket().isEmpty() || control(Operation.IDENTIFY, null, null).sizeBytes() >= sizeBytes;
+  }
+
+  /// @param name without a prefix
+  private record Export(SocketAddress server, String name) {}
+
+  private Optional<Export> export() {
+    var unix = UNIX.matcher(address);
+    var tcp = TCP.matcher(address);
+    if (unix.matches()) {
+      return Optional.of(
+          new Export(UnixDomainSocketAddress.of(unix.group(2)), withoutPrefix(unix.group(1))));
+    }
+    return tcp.matches()
+        ? Optional.of(
+            new Export(
+                new InetSocketAddress(tcp.group(1), Integer.parseInt(tcp.group(2))),
+                withoutPrefix(tcp.group(3))))
+        : Optional.empty();
+  }
+
+  private static String withoutPrefix(String encoded) {
+    return NbdExportName.parse(URLDecoder.decode(encoded, UTF_8)).volume();
+  }
+
+  /// The reason why I/O waits for its server, if that is on this host or is asked over TLS.
+  Optional<String> serverProblem() {
+    if (remote != null) {
+      return remote.problem();
+    }
+    return socket()
+        .filter(socket -> !UnixSockets.isListening(socket))
+        .map("no server is listening on %s"::formatted);
+  }
+
+  boolean isDevice() {
+    return address.startsWith("/");
+  }
+
+  /// The socket of its NBD server, if that is a Unix socket.
+  Optional<Path> socket() {
+    var unix = UNIX.matcher(address);
+    return unix.matches() ? Optional.of(Path.of(unix.group(2))) : Optional.empty();
+  }
+
+  /// The options of QEMU's `blockdev-add`.
+  ///
+  /// @param trimZeroes whether a trimmed range must read as zeroes
+  Map<String, Object> blockdev(String node, boolean trimZeroes) throws StorageException {
+    var options = new HashMap<String, Object>();
+    options.putAll(Map.of("node-name", node, "read-only", readOnly, "discard", "unmap"));
+    var unix = UNIX.matcher(address);
+    var tcp = TCP.matcher(address);
+    if (remote != null) {
+      var server =
+          Map.of(
+              "type",
+              "inet",
+              "host",
+              remote.host(),
+              "port",
+              String.valueOf(remote.port()),
+              "keep-alive",
+              true);
+      options.putAll(nbdOptions(server, NbdExportName.RECONNECT + remote.export(), trimZeroes));
+      options.put("tls-creds", TLS_OBJECT);
+    } else if (unix.matches()) {
+      options.putAll(
+          nbdOptions(Map.of("type", "unix", "path", unix.group(2)), unix.group(1), trimZeroes));
+    } else if (tcp.matches()) {
+      var server = Map.of("type", "inet", "host", tcp.group(1), "port", tcp.group(2));
+      options.putAll(nbdOptions(server, tcp.group(3), trimZeroes));
+    } else if (isDevice()) {
+      options.putAll(Map.of("driver", "host_device", "filename", address));
+    } else {
+      options.putAll(rbdOptions(RbdAddress.parse(address).orElseThrow(this::unsupported)));
+    }
+    return options;
+  }
+
+  /// As [#blockdev], for a second connection whose first write must not fence the first.
+  Map<String, Object> companionBlockdev(String node) throws StorageException {
+    var options =
+        new VolumeSource(address, readOnly, generation, generation == null ? claim : null, remote)
+            .blockdev(node, false);
+    options.computeIfPresent("export", (_, name) -> NbdExportName.SHARED + name);
+    return options;
+  }
+
+  /// The environment that QEMU needs: it has no options for a Ceph keyring or for partial discards.
+  List<String> environment(boolean trimZeroes) {
+    var variables = new ArrayList<String>();
+    var rbd = RbdAddress.parse(address);
+    rbd.map(it -> it.options().get("keyring"))
+        .ifPresent(file -> variables.add("CEPH_KEYRING=" + file));
+    if (rbd.isPresent() && trimZeroes) {
+      var inherited = System.getenv().getOrDefault("CEPH_ARGS", "");
+      variables.add("CEPH_ARGS=" + inherited + " --rbd_skip_partial_discard=false");
+    }
+    return variables;
+  }
+
+  private Map<String, Object> nbdOptions(Map<String, ?> server, String export, boolean trimZeroes) {
+    var name =
+        generation == null
+            ? new NbdExportName(
+                    false,
+                    trimZeroes && !readOnly,
+                    claim != null || !readOnly,
+                    withoutPrefix(export),
+                    Objects.requireNonNullElse(claim, ""))
+                .toString()
+            : legacyExportName(export, trimZeroes && !readOnly);
+    return Map.of(
+        "driver",
+        "nbd",
+        "server",
+        server,
+        "export",
+        name,
+        "reconnect-delay",
+        VolumeProxy.RECONNECT_SECONDS);
+  }
+
+  /// The name with which 0.2.0 has attached it.
+  private String legacyExportName(String export, boolean trimZeroes) {
+    return (claim == null ? "" : (remote == null ? "exclusive/" : "attached/") + claim + "/")
+        + (trimZeroes ? "trim-zeroes/" : "")
+        + "generation/"
+        + generation
+        + "/"
+        + URLDecoder.decode(export, UTF_8);
+  }
+
+  private static Map<String, Object> rbdOptions(RbdAddress rbd) {
+    var path = List.of(rbd.image().split("/", -1));
+    var options = new HashMap<String, Object>();
+    options.putAll(Map.of("driver", "rbd", "pool", path.getFirst(), "image", path.getLast()));
+    options.put("cache", Map.of("direct", true)); // or else killing the proxy would lose writes
+    options.compute("namespace", (_, _) -> path.size() == 3 ? path.get(1) : null);
+    options.compute("snapshot", (_, _) -> rbd.snapshot());
+    options.compute("conf", (_, _) -> rbd.options().get("conf"));
+    options.compute("user", (_, _) -> rbd.options().get("id"));
+    return options;
+  }
+
+  private StorageException unsupported() {
+    return new StorageException.Unsupported(
+        "cannot attach %s; use a Unix socket, or give the nbds:// address and --credentials"
+            .formatted(address));
+  }
+}

@@ -1,0 +1,16 @@
+import org.jspecify.annotations.NullMarked;
+
+/// Attaches, mounts and supervises volumes on this host. See `docs/design/attachments.md`.
+@NullMarked
+module io.lumeo.host {
+  requires transitive io.lumeo.filesystem;
+  requires transitive io.lumeo.nbd;
+  requires transitive io.lumeo.storage;
+  requires io.lumeo.copies;
+  requires io.lumeo.http;
+  requires io.lumeo.thin;
+  requires jdk.net;
+  requires static transitive org.jspecify;
+
+  exports io.lumeo.host;
+}

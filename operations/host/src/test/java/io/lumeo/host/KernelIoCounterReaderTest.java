@@ -1,0 +1,22 @@
+package io.lumeo.host;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.storage.VolumeIoCounters;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class KernelIoCounterReaderTest {
+  @Test
+  void readsTheCountersOfAnExistingDevice(@TempDir Path directory) throws IOException {
+    Files.writeString(
+        Files.createDirectory(directory.resolve("nbd0")).resolve("stat"),
+        "   10  1  80  7   20  2  160  9  0  12  16\n");
+    var reader = new KernelIoCounterReader(directory);
+    assertThat(reader.read("/dev/nbd0")).contains(new VolumeIoCounters(10, 40960, 7, 20, 81920, 9));
+    assertThat(reader.read("/dev/nbd1")).isEmpty();
+  }
+}
