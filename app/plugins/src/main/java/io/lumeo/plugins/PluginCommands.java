@@ -10,7 +10,6 @@ import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.SubcommandDefinition;
 import io.lumeo.filesystem.FileSystemType;
 import io.lumeo.grpc.GrpcServer;
-import io.lumeo.host.AttachmentRecoveryJob;
 import io.lumeo.http.HttpLimits;
 import io.lumeo.http.HttpServer;
 import io.lumeo.plugins.containerd.ContainerdSnapshotter;
@@ -97,8 +96,7 @@ public final class PluginCommands {
       var socket = socket().toAbsolutePath();
       AttachmentService.requireRoot();
       prepare(socket);
-      try (var _ = AttachmentRecoveryJob.start();
-          var _ = start(socket, attachments)) {
+      try (var _ = start(socket, attachments)) {
         Files.setPosixFilePermissions(
             socket, PosixFilePermissions.fromString(TrustedDirectory.PRIVATE));
 

@@ -59,11 +59,17 @@ public final class PoolHolderStore implements NbdHolderStore {
     if (volume == null || !volumes.holders().replace(volume.id(), expected, next, forced)) {
       return false;
     }
-    listener.onChange(
-        uuid,
-        "the holders of '%s' changed%s from %s to %s"
-            .formatted(
-                volume.name(), forced ? " by force" : "", describe(expected), describe(next)));
+    if (!expected.entries().stream()
+            .map(VolumeHolder::id)
+            .toList()
+            .equals(next.entries().stream().map(VolumeHolder::id).toList())
+        || !describe(expected).equals(describe(next))) {
+      listener.onChange(
+          uuid,
+          "the holders of '%s' changed%s from %s to %s"
+              .formatted(
+                  volume.name(), forced ? " by force" : "", describe(expected), describe(next)));
+    }
     return true;
   }
 

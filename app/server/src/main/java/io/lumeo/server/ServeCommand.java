@@ -7,7 +7,6 @@ import io.lumeo.cli.pools.PoolFormatOptions;
 import io.lumeo.configuration.settings.ListenAddress;
 import io.lumeo.configuration.settings.ServerSettings;
 import io.lumeo.configuration.settings.ServerSettings.ServedPool;
-import io.lumeo.host.AttachmentRecoveryJob;
 import io.lumeo.nbd.SocketAddressFormatter;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.client.RunningServerInfo;
@@ -62,7 +61,6 @@ final class ServeCommand implements Callable<Integer> {
                   .allowRemoteAccess());
         };
     try (var server = start(read.server(), read.state(), operations);
-        var _ = AttachmentRecoveryJob.start();
         var _ = HeapTrimmer.start(LumeoServer.HEAP_CHECK_INTERVAL)) {
       stop.arm(); // a signal may follow the first output immediately
       server.warnings().forEach(console::warn);

@@ -2,7 +2,6 @@ package io.lumeo.server;
 
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.PoolLocationOptions;
-import io.lumeo.host.RemoteAttachmentMonitor;
 import io.lumeo.host.ShutdownUnmounter;
 import io.lumeo.service.environment.PoolDirectoryLocator;
 import io.lumeo.service.environment.ProcessEnvironment;
@@ -37,12 +36,6 @@ final class SystemServiceCommands {
     var unit = PoolUnitService.ofHost().install(orDefault(directory), launcher, listen.arguments());
     console.print(
         "%s is running as user %s, and starts at every boot%n".formatted(unit.name(), unit.user()));
-    if (!unit.managesFileSystems()) {
-      console.warn(
-          ("user %s cannot freeze, grow or trim mounted file systems, so scheduled snapshots are only"
-                  + " crash-consistent; install lumeo-helper.service, which the Debian package includes")
-              .formatted(unit.user()));
-    }
   }
 
   @Command(name = "uninstall", description = "Stop and remove a pool's service, and keep the pool.")
@@ -61,14 +54,6 @@ final class SystemServiceCommands {
     if (!ShutdownUnmounter.run(console::warn)) {
       console.print("the machine is not shutting down, so the volumes stay attached\n");
     }
-  }
-
-  @Command(
-      name = "monitor",
-      description = "Monitor a volume of another machine; 'volume mount' starts this.")
-  void monitor(@Parameters(paramLabel = "ID", description = "The ID of the attachment.") String id)
-      throws IOException {
-    RemoteAttachmentMonitor.run(id);
   }
 
   private Path orDefault(@Nullable Path directory) throws IOException {

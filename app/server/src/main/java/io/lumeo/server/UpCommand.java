@@ -8,7 +8,6 @@ import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.PoolFileOptions;
 import io.lumeo.cli.PoolLocationOptions;
 import io.lumeo.cli.pools.PoolFormatOptions;
-import io.lumeo.host.AttachmentRecoveryJob;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.environment.PoolDirectoryLocator;
 import io.lumeo.service.environment.ProcessEnvironment;
@@ -76,7 +75,6 @@ final class UpCommand implements Callable<Integer> {
     PoolDirectoryLocator.rejectCluster(directory);
     try (var log = verbose ? null : ServerLogFile.begin(directory);
         var server = LumeoServer.start(options(), this::openOperations);
-        var _ = AttachmentRecoveryJob.start();
         var _ = HeapTrimmer.start(LumeoServer.HEAP_CHECK_INTERVAL)) {
       stop.arm(); // a signal may follow the first output immediately
       if (log != null) {

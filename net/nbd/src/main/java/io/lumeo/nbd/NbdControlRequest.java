@@ -7,10 +7,9 @@ import org.jspecify.annotations.Nullable;
 /// A request of a Lumeo client that is not I/O. It is sent as the option [#OPTION], because a
 /// remote machine has no other channel to the server.
 ///
-/// @param export the name or UUID of a volume; only the UUID for [Operation#RELEASE] and
-///   [Operation#CHECK]
-/// @param holder the attachment; null for [Operation#IDENTIFY] and [Operation#REFRESH]. The server
-///   sets its client and gateway
+/// @param export the UUID of a volume; its name also works for the operations that open it
+/// @param holder the attachment; may be null for [Operation#IDENTIFY]. The server sets its client
+///   and gateway
 public record NbdControlRequest(Operation operation, String export, @Nullable VolumeHolder holder) {
   /// The number of the option and of its reply: `LUM` and 1. Other servers answer that it is
   /// unsupported.
@@ -21,8 +20,7 @@ public record NbdControlRequest(Operation operation, String export, @Nullable Vo
     /// Only replies. A volume that is not granted counts as unknown, so that a client can tell a
     /// revocation from a temporary refusal.
     IDENTIFY,
-    /// Disconnects the guests that know a smaller size. NBD tells the size only in the handshake.
-    REFRESH,
+
     /// Records the holder.
     ATTACH,
     /// Also detaches any writer by force, except a node or one on a server's own host.
@@ -30,13 +28,19 @@ public record NbdControlRequest(Operation operation, String export, @Nullable Vo
     /// Removes the holder, if it is recorded.
     RELEASE,
     /// Fails as for an unknown volume unless the holder is recorded.
-    CHECK
+    CHECK,
+    /// As [#CHECK], and confirms a request to freeze, if there is one.
+    FROZEN,
+    /// As [#CHECK], and declines a request to freeze or ends it.
+    THAWED
   }
 
   /// The volume of a successful request.
   ///
-  /// @param sizeBytes 0 after [Operation#RELEASE] and [Operation#CHECK], which do not open it
-  public record ControlReply(String uuid, long sizeBytes) {}
+  /// @param sizeBytes 0 unless the operation identifies or attaches the volume
+  /// @param wantsFreeze whether the holder should keep its file system frozen. For
+  ///   [Operation#IDENTIFY] it may be a few seconds old
+  public record ControlReply(String uuid, long sizeBytes, boolean wantsFreeze) {}
 
   /// Three lines: the operation, the [holder][VolumeHolder#encode] and the export.
   public String encode() {

@@ -1,5 +1,6 @@
 package io.lumeo.host;
 
+import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.FileSystemInfo;
@@ -42,8 +43,9 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
   private final Optional<Path> poolDirectory;
   private final Supplier<PlanId> planIds;
 
-  /// The names, by UUID, of the volumes that had an NBD or RBD client in the last inventory.
-  private volatile Map<String, String> openVolumes = Map.of();
+  /// The volumes, by UUID, that had an NBD or RBD client or a writing attachment in the last
+  /// inventory.
+  private volatile Map<String, Volume> openVolumes = Map.of();
 
   private volatile boolean isLastPlanLocal;
 
@@ -115,13 +117,15 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
   private Inventory withAttachments(Inventory inventory) throws StorageSystemException {
     var uuids = inventory.volumes().stream().map(Volume::uuid).collect(Collectors.toSet());
     var attached = attached(it -> uuids.contains(it.id()));
-    var open = new HashMap<String, String>();
+    var open = new HashMap<String, Volume>();
     for (var volume : inventory.volumes()) {
       var address = volume.attributes().address();
-      if (volume.open()
+      if ((volume.open()
+              || HolderRequestSender.toWriter(system, volume, VolumeHolder.Kind.ATTACHMENT)
+                  .isPresent())
           && !volume.readOnly()
           && (address == null ? volume.path() == null : !address.startsWith("/"))) {
-        open.put(volume.uuid(), volume.name());
+        open.put(volume.uuid(), volume);
       }
     }
     openVolumes = open;
@@ -187,7 +191,7 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
     var plan =
         executor.isPresent() ? executor.get().plan(change, driver, planIds) : driver.plan(change);
     isLastPlanLocal = executor.isPresent() && !(plan.change() instanceof Change.ExtendVolume);
-    return guard().checkContent(freezer().markUnfreezable(plan, openVolumes, driver));
+    return guard().checkContent(freezer().markUnfreezable(plan, driver));
   }
 
   @Override
@@ -216,7 +220,7 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
   }
 
   private SnapshotFreezer freezer() {
-    return new SnapshotFreezer(system, attachments, this::proxied);
+    return new SnapshotFreezer(system, attachments, this::proxied, openVolumes);
   }
 
   /// Empty unless the change concerns the device or the mounted file system of an attachment.

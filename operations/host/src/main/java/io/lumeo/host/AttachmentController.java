@@ -3,7 +3,6 @@ package io.lumeo.host;
 import io.lumeo.block.TrustedDirectory;
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Predicate;
 
@@ -15,8 +14,7 @@ public interface AttachmentController {
   static AttachmentController forThisProcess() {
     return TrustedDirectory.callerIsRoot()
         ? LocalAttachmentController.SYSTEM
-        : new AttachmentHelperClient(
-            Path.of("/run/lumeo-helper/attachments"), LocalAttachmentController.SYSTEM);
+        : new AttachmentHelperClient(HostDaemon.DIRECTORY, LocalAttachmentController.SYSTEM);
   }
 
   /// The selected attachments that have a device. Needs no privileges and no device I/O.

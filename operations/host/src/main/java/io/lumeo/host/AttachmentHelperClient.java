@@ -1,5 +1,6 @@
 package io.lumeo.host;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.host.AttachmentHelperProtocol.Operation;
 import io.lumeo.host.AttachmentHelperProtocol.Reply;
 import io.lumeo.host.AttachmentHelperProtocol.Request;
@@ -7,21 +8,30 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/// The [AttachmentController] of an unprivileged process. It uses the root helper for the
-/// attachments that the helper grants it, and its own privileges for the others.
-record AttachmentHelperClient(Path socket, AttachmentController unprivileged)
+/// The [AttachmentController] of an unprivileged process. It uses a [HostDaemon] for the
+/// attachments that the daemon grants it, and its own privileges for the others.
+///
+/// @param directory has the sockets of the daemons; there is usually one
+record AttachmentHelperClient(Path directory, AttachmentController unprivileged)
     implements AttachmentController {
 
   @Override
   public List<AttachmentStatus> list(Predicate<Attachment> selected) throws IOException {
     var visible = unprivileged.list(selected);
-    var granted = visible.isEmpty() ? Map.<String, AttachmentStatus>of() : granted();
+    var granted = new HashMap<String, AttachmentStatus>();
+    for (var socket : visible.isEmpty() ? List.<Path>of() : sockets()) {
+      granted.putAll(granted(socket));
+    }
     return visible.stream()
         .map(status -> granted.getOrDefault(status.attachment().id(), status))
         .toList();
@@ -29,10 +39,11 @@ record AttachmentHelperClient(Path socket, AttachmentController unprivileged)
 
   @Override
   public Closeable freeze(String id) throws IOException {
-    if (!granted().containsKey(id)) {
+    var socket = socketFor(id);
+    if (socket.isEmpty()) {
       return unprivileged.freeze(id);
     }
-    var channel = connect();
+    var channel = connect(socket.get());
     try {
       call(channel, new Request(Operation.FREEZE, id, 0));
     } catch (IOException e) {
@@ -58,18 +69,35 @@ record AttachmentHelperClient(Path socket, AttachmentController unprivileged)
     call(new Request(Operation.TRIM, id, 0));
   }
 
-  private Map<String, AttachmentStatus> granted() {
-    try {
-      return call(new Request(Operation.LIST, "", 0)).attachments().stream()
+  private Optional<Path> socketFor(String id) throws IOException {
+    return sockets().stream().filter(socket -> granted(socket).containsKey(id)).findFirst();
+  }
+
+  private List<Path> sockets() throws IOException {
+    try (var files = Files.list(directory)) {
+      return files.filter(file -> file.toString().endsWith(HostDaemon.SOCKET_SUFFIX)).toList();
+    } catch (NoSuchFileException _) {
+      return List.of();
+    }
+  }
+
+  private static Map<String, AttachmentStatus> granted(Path socket) {
+    try (var channel = connect(socket)) {
+      return call(channel, new Request(Operation.LIST, "", 0)).attachments().stream()
           .collect(Collectors.toMap(status -> status.attachment().id(), status -> status));
     } catch (IOException _) {
       return Map.of(); // no helper is running; callers report that where they need it
     }
   }
 
-  private Reply call(Request request) throws IOException {
-    try (var channel = connect()) {
-      return call(channel, request);
+  private void call(Request request) throws IOException {
+    var socket =
+        socketFor(request.id())
+            .orElseThrow(() ->
+                new StorageException.Denied(
+                    "this requires root; use sudo, or start the service lumeo-helper"));
+    try (var channel = connect(socket)) {
+      call(channel, request);
     }
   }
 
@@ -78,7 +106,7 @@ record AttachmentHelperClient(Path socket, AttachmentController unprivileged)
     return AttachmentHelperProtocol.readReply(channel);
   }
 
-  private SocketChannel connect() throws IOException {
+  private static SocketChannel connect(Path socket) throws IOException {
     return SocketChannel.open(UnixDomainSocketAddress.of(socket));
   }
 }

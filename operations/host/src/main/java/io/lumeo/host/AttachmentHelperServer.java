@@ -27,12 +27,12 @@ import java.util.concurrent.Semaphore;
 import java.util.function.Predicate;
 import jdk.net.ExtendedSocketOptions;
 
-/// The part of the root helper that measures, freezes, grows and trims attached volumes.
+/// The part of the [HostDaemon] that measures, freezes, grows and trims attached volumes.
 ///
 /// Any user may connect, but gets only the attachments that root has made from that user's own pool
 /// or gateway. The user can already stall or rewrite those devices. A request contains no path,
 /// program or option.
-public final class AttachmentHelperServer implements Closeable {
+final class AttachmentHelperServer implements Closeable {
   private static final Logger LOG = System.getLogger(AttachmentHelperServer.class.getName());
 
   /// A group snapshot needs a connection for each volume.
@@ -41,6 +41,7 @@ public final class AttachmentHelperServer implements Closeable {
   private final Path socket;
   private final ServerSocketChannel listener;
   private final AttachmentController attachments;
+  private final Predicate<Attachment> served;
   private final Set<String> administrators;
   private final Map<String, Semaphore> connections = new HashMap<>();
   private final ExecutorService threads =
@@ -51,24 +52,24 @@ public final class AttachmentHelperServer implements Closeable {
       Path socket,
       ServerSocketChannel listener,
       AttachmentController attachments,
+      Predicate<Attachment> served,
       Set<String> administrators) {
     this.socket = socket;
     this.listener = listener;
     this.attachments = attachments;
+    this.served = served;
     this.administrators = administrators;
-  }
-
-  /// The path of this server's socket, given the helper's socket for commands.
-  public static Path socketBeside(Path commandSocket) {
-    return commandSocket.resolveSibling("attachments");
   }
 
   /// Starts listening, and replaces a stale socket.
   ///
   /// @param administrators the users who also get the attachments without an owner: of LVM and Ceph
   /// @throws IOException if the socket cannot be created
-  public static AttachmentHelperServer start(
-      Path socket, AttachmentController attachments, Set<String> administrators)
+  static AttachmentHelperServer start(
+      Path socket,
+      AttachmentController attachments,
+      Predicate<Attachment> served,
+      Set<String> administrators)
       throws IOException {
     Files.deleteIfExists(socket);
     var listener = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
@@ -80,7 +81,8 @@ public final class AttachmentHelperServer implements Closeable {
       throw e;
     }
     var server =
-        new AttachmentHelperServer(socket, listener, attachments, Set.copyOf(administrators));
+        new AttachmentHelperServer(
+            socket, listener, attachments, served, Set.copyOf(administrators));
     server.threads.execute(server::accept);
     return server;
   }
@@ -103,10 +105,10 @@ public final class AttachmentHelperServer implements Closeable {
     try {
       var user = client.getOption(ExtendedSocketOptions.SO_PEERCRED).user().getName();
       Predicate<Attachment> granted =
-          attachment ->
+          served.and(attachment ->
               attachment.owner() == null
                   ? administrators.contains(user)
-                  : user.equals(attachment.owner());
+                  : user.equals(attachment.owner()));
       if (!connections.containsKey(user) && attachments.list(granted).isEmpty()) {
         return;
       }

@@ -4,8 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
-import io.lumeo.block.linux.Errno;
-import io.lumeo.block.linux.LinuxSyscalls;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.UnixSockets;
 import io.lumeo.common.json.Json;
@@ -13,11 +11,10 @@ import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.filesystem.ExternalToolRunner;
 import io.lumeo.filesystem.FileSystemCommands;
 import io.lumeo.filesystem.FileSystemTools;
-import io.lumeo.filesystem.MountTable;
 import io.lumeo.filesystem.SysfsBlockDevice;
+import io.lumeo.nbd.NbdControlRequest;
 import java.io.Closeable;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
@@ -27,7 +24,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,47 +42,58 @@ import java.util.stream.Stream;
 /// It keeps no state in memory: devices are found in sysfs by the attachment's directory. Every
 /// method can be repeated after a crash. Changes to one attachment are serialized, also between
 /// processes.
-///
-/// @param root holds a readable [Attachment] record and a private directory for each attachment,
-///   and is empty after a reboot
-public record DeviceAttacher(Path root, ExternalToolRunner tools) {
+public final class DeviceAttacher {
+  private static final ExternalToolRunner TOOLS = new ExternalToolRunner();
+
   /// The attacher that all commands and plug-ins share.
   public static final DeviceAttacher SYSTEM =
-      new DeviceAttacher(Path.of("/run/lumeo-attachments"), new ExternalToolRunner());
+      new DeviceAttacher(
+          Path.of("/run/lumeo-attachments"),
+          new LinuxKernelDevices(TOOLS),
+          new LinuxHostServices(),
+          Duration.ofSeconds(10));
 
   public static final String DETACHED = "it was detached by force; unmount it on this host";
   static final String PROXY_EXITED = "its qemu-storage-daemon has exited";
 
   private static final Logger LOG = System.getLogger(DeviceAttacher.class.getName());
-  private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(15);
-  private static final Path BLOCK_DEVICES = Path.of("/sys/block");
-  private static final String RECORD = ".json";
-  private static final String WATCHED = "watched";
-  private static final String NBD_BACKEND = "backend";
-  private static final String LOOP_BACKEND = "loop/backing_file";
-  private static final String MOUNT = "mount";
-  private static final Duration SETTLE_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration POLL = Duration.ofMillis(20);
+  private static final String RECORD = ".json";
 
-  /// Runs in an attachment's directory. It waits until the sysfs attribute `$1` is no longer `$2`,
-  /// and then does the rest of [#detach] under the lock `$3`. Its relative paths cannot reach a
-  /// later attachment of the same volume.
-  private static final String WATCHER_SCRIPT =
-      """
-      while [ -e watched ] && read -r value <"$1" && [ "$value" = "$2" ]; do sleep 1; done
-      exec 9>>"$3"
-      flock 9 && [ -e watched ] || exit
-      if read -r pid <pid && grep -qF "$PWD/pid" "/proc/$pid/cmdline"; then
-        kill "$pid"
-        rm -f "$PWD.json" # tells the server, without waiting for init to reap the proxy
-        timeout 10 tail -s 0.05 --pid "$pid" -f /dev/null || kill -KILL "$pid"
-      fi
-      umount --lazy -c "$PWD/disk"
-      rm -rf "$PWD" "$PWD.json"
-      """;
+  /// The suffix of the record of a remote attachment that has ended, until its server knows that.
+  private static final String UNRELEASED = ".unreleased";
+
+  /// A file that exists once the kernel has been told to remove the device at its last close.
+  private static final String RELEASING = "watched";
+
+  /// A file that exists once the I/O of the device has been failed on purpose.
+  private static final String ABORTED = "aborted";
+
+  final KernelDevices kernel;
+  final HostServices services;
+  private final Path root;
+  private final Duration settleTimeout;
+
+  /// @param root holds a readable [Attachment] record and a private directory for each attachment,
+  ///   and is empty after a reboot
+  /// @param settleTimeout how long the kernel or a server may take to show a change
+  DeviceAttacher(Path root, KernelDevices kernel, HostServices services, Duration settleTimeout) {
+    this.root = root;
+    this.kernel = kernel;
+    this.services = services;
+    this.settleTimeout = settleTimeout;
+  }
+
+  Path root() {
+    return root;
+  }
+
+  public ExternalToolRunner tools() {
+    return TOOLS;
+  }
 
   public FileSystemTools fileSystems() {
-    return new FileSystemTools(tools);
+    return new FileSystemTools(TOOLS);
   }
 
   /// Attaches a volume, unless it is attached, and returns its device. A failure leaves nothing
@@ -98,7 +106,7 @@ public record DeviceAttacher(Path root, ExternalToolRunner tools) {
       var device = deviceOf(directory);
       if (device.isPresent() && resume(directory, device.get())) {
         var attached = record(directory).source();
-        if (attached.isDetached()) {
+        if (isDetached(record(directory))) {
           throw new StorageException.Busy(
               "'%s' is still attached as %s, but %s"
                   .formatted(wanted.displayName(), device.get(), DETACHED));
@@ -121,7 +129,7 @@ public record DeviceAttacher(Path root, ExternalToolRunner tools) {
       }
       remove(directory);
       try {
-        return create(directory, JsonRecordMapper.with(wanted, "source", wanted.source().pinned()));
+        return create(directory, wanted.pinned(services.namespace()));
       } catch (IOException e) {
         try (Closeable _ = () -> remove(directory)) {
           throw e;
@@ -130,10 +138,19 @@ public record DeviceAttacher(Path root, ExternalToolRunner tools) {
     }
   }
 
-  /// The selected attachments that have a device, with that device. Needs no privileges.
+  /// The selected attachments that have a device, with that device. Needs no privileges. With them,
+  /// it also replaces a daemon that was killed.
   Map<Attachment, Path> list(Predicate<Attachment> selected) throws IOException {
     var records = records(selected);
-    var devices = records.isEmpty() ? Map.<String, Path>of() : devicesByBackend();
+    if (records.stream().anyMatch(supervisedHere())) {
+      services.startDaemon();
+    }
+    return devicesOf(records);
+  }
+
+  /// Omits the attachments without a device.
+  Map<Attachment, Path> devicesOf(Collection<Attachment> records) throws IOException {
+    var devices = records.isEmpty() ? Map.<String, Path>of() : kernel.byBackend();
     var attached = new LinkedHashMap<Attachment, Path>();
     for (var attachment : records) {
       deviceOf(attachment, devices).ifPresent(device -> attached.put(attachment, device));
@@ -143,29 +160,29 @@ public record DeviceAttacher(Path root, ExternalToolRunner tools) {
 
   /// The selected attachments, including those whose device is gone.
   List<Attachment> records(Predicate<Attachment> selected) throws IOException {
+    return readAll(RECORD, selected);
+  }
+
+  /// The selected attachments that have ended and still need [#releaseAtServer].
+  List<Attachment> unreleased(Predicate<Attachment> selected) throws IOException {
+    return readAll(UNRELEASED, selected);
+  }
+
+  /// Selects the attachments for which the daemon in the caller's namespaces is responsible.
+  Predicate<Attachment> supervisedHere() throws IOException {
+    var own = services.namespace();
+    return it -> !it.isDirect() && (it.namespace() == null || own.equals(it.namespace()));
+  }
+
+  private List<Attachment> readAll(String suffix, Predicate<Attachment> selected)
+      throws IOException {
     var records = new ArrayList<Attachment>();
     for (var file : Files.isDirectory(root) ? children(root) : List.<Path>of()) {
-      if (file.toString().endsWith(RECORD)) {
+      if (file.toString().endsWith(suffix)) {
         read(file).filter(selected).ifPresent(records::add);
       }
     }
     return records;
-  }
-
-  /// Returns whether an attachment has ended, and removes its remains if so. A later attachment of
-  /// the same volume is not touched.
-  boolean removeIfEnded(Attachment attachment) throws IOException {
-    var directory = directory(attachment.id());
-    try (var _ = lock(directory)) {
-      if (read(recordFile(directory)).filter(attachment::equals).isEmpty()) {
-        return true;
-      }
-      if (deviceOf(directory).isPresent()) {
-        return false;
-      }
-      remove(directory);
-      return true;
-    }
   }
 
   /// The device of an attachment. Needs no privileges.
@@ -189,43 +206,26 @@ public record DeviceAttacher(Path root, ExternalToolRunner tools) {
         : problem;
   }
 
-  /// A flush would prove nothing, because QEMU omits it if there was no write. Another process
-  /// reads, because the read cannot be interrupted.
-  private boolean completesRead(Attachment attachment) throws IOException {
-    var device = device(attachment.id());
-    if (device.isEmpty()) {
-      return false;
-    }
-    var reader =
-        tools()
-            .start(
-                "coreutils",
-                new ProcessBuilder(
-                    "dd",
-                    "if=" + device.get(),
-                    "of=/dev/null",
-                    "bs=4k",
-                    "count=1",
-                    "iflag=direct"));
+  /// Whether its server says that it was detached by force, so that all its I/O fails.
+  public boolean isDetached(Attachment attachment) {
     try {
-      return reader.waitFor(PROBE_TIMEOUT) && reader.exitValue() == 0;
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while reading " + device.get());
-    } finally {
-      reader.destroy();
+      if (attachment.source().hasHolder()) {
+        var _ = services.request(attachment, NbdControlRequest.Operation.CHECK);
+      }
+      return false;
+    } catch (IOException e) {
+      return e instanceof StorageException.NotFound;
     }
   }
 
-  /// Makes an idle mount by 0.2.0 reconnect, because a new server records it only then.
-  void announceIfLegacy(Attachment attachment) throws IOException {
-    var source = attachment.source();
-    if (source.claim() != null
-        && source.generation() != null
-        && !attachment.isRemote()
-        && source.serverProblem().isEmpty()) {
-      var _ = completesRead(attachment);
-    }
+  /// Whether [#abort(String)] has failed its I/O.
+  boolean isAborted(Attachment attachment) {
+    return Files.exists(directory(attachment.id()).resolve(ABORTED));
+  }
+
+  private boolean completesRead(Attachment attachment) throws IOException {
+    var device = device(attachment.id());
+    return device.isPresent() && kernel.completesRead(device.get());
   }
 
   boolean hasLostProxy(Attachment attachment) throws IOException {
@@ -243,18 +243,14 @@ public record DeviceAttacher(Path root, ExternalToolRunner tools) {
   /// @throws IOException if no loop device is available
   public Path createReadOnlyView(Path device) throws IOException {
     var existing = readOnlyView(device);
-    return existing.isPresent()
-        ? existing.get()
-        : Path.of(
-            tools.runChecked(
-                MOUNT, List.of("losetup", "--find", "--show", "--read-only", device.toString())));
+    return existing.isPresent() ? existing.get() : kernel.createLoop(device, true, false);
   }
 
   /// The result of [#createReadOnlyView], if there is one.
   ///
   /// @throws IOException if the kernel's state cannot be read
-  public static Optional<Path> readOnlyView(Path device) throws IOException {
-    return Optional.ofNullable(devicesByBackend().get(device.toString()));
+  public Optional<Path> readOnlyView(Path device) throws IOException {
+    return Optional.ofNullable(kernel.byBackend().get(device.toString()));
   }
 
   /// Makes the device of a volume that has grown show its new size.
@@ -312,11 +308,11 @@ public record DeviceAttacher(Path root, ExternalToolRunner tools) {
     }
     var proxy = proxy(directory);
     await(() -> attachment.source().hasGrownTo(volumeBytes));
-    if (isLoop(device)) {
+    if (KernelDevices.isLoop(device)) {
       proxy.resize(attachment, sizeBytes);
       await(() -> Files.size(proxy.file()) >= sizeBytes); // FUSE caches the size for a second
-      tools.runChecked(MOUNT, List.of("losetup", "--set-capacity", device.toString()));
-    } else if (isNbd(device)) {
+      TOOLS.runChecked("mount", List.of("losetup", "--set-capacity", device.toString()));
+    } else if (KernelDevices.isNbd(device)) {
       proxy.kill(); // the size of an NBD export is fixed
       resume(directory, device);
     }
@@ -335,7 +331,7 @@ public record DeviceAttacher(Path root, ExternalToolRunner tools) {
   }
 
   public ProxyEncryption encryption(Attachment attachment) {
-    return new ProxyEncryption(proxy(directory(attachment.id())), attachment);
+    return new ProxyEncryption(new QemuProxy(directory(attachment.id()), TOOLS), attachment);
   }
 
   /// Works on the LUKS header of a volume, through the proxy that decrypts it or a temporary one.
@@ -350,16 +346,15 @@ public record DeviceAttacher(Path root, ExternalToolRunner tools) {
       }
       remove(directory);
       try (Closeable _ = () -> remove(directory)) {
-        var attachment = JsonRecordMapper.with(wanted, "source", wanted.source().pinned());
+        var attachment = wanted.pinned(services.namespace());
         save(directory, attachment);
-        proxy(directory).startWithoutExport(attachment.source());
+        new QemuProxy(directory, TOOLS).startWithoutExport(attachment.source());
         return encryption(attachment).withHeader(function);
       }
     }
   }
 
-  /// Stops the proxy that an interrupted command has left without a device. It keeps its volume in
-  /// use.
+  /// Removes an attachment that has no device: it was unmounted, or its command was interrupted.
   ///
   /// @throws IOException if the proxy does not exit
   public void removeIfIncomplete(String id) throws IOException {
@@ -386,29 +381,29 @@ public record DeviceAttacher(Path root, ExternalToolRunner tools) {
     var directory = directory(attachment.id());
     try (var _ = lock(directory)) {
       if (!attachment.isDirect()) {
-        releaseOnClose(directory, device);
-        watch(directory, device);
+        kernel.removeOnClose(device, directory.toString());
+        mark(directory, RELEASING);
       }
     }
   }
 
   private void remove(Path directory) throws IOException {
     var device = deviceOf(directory).orElse(null);
-    if (device != null && !await(() -> deviceOf(directory).isEmpty() || isUnclaimed(device))) {
+    if (device != null
+        && !await(() -> deviceOf(directory).isEmpty() || kernel.isUnclaimed(device))) {
       throw new StorageException.Busy(
           "%s is still mounted or in use; stop the programs that use it".formatted(device));
     }
     if (device != null && !record(directory).isDirect() && !release(directory, device)) {
-      watch(directory, device);
+      mark(directory, RELEASING);
       throw new StorageException.Busy(
           "%s is still open, and is detached when the last program closes it".formatted(device));
     }
-    var proxy = proxy(directory);
-    proxy.stop();
-    if (MountTable.read().at(proxy.file().toString()).isPresent()) {
-      fileSystems().unmountLazily(proxy.file().toString());
+    proxy(directory).stop();
+    var attachment = read(recordFile(directory));
+    if (attachment.filter(it -> it.source().hasHolder()).isPresent()) {
+      releaseOrDefer(directory, attachment.get());
     }
-    read(recordFile(directory)).ifPresent(DeviceAttacher::releaseAtServer);
     if (Files.exists(directory)) {
       for (var file : children(directory)) {
         Files.deleteIfExists(file);
@@ -418,68 +413,51 @@ public record DeviceAttacher(Path root, ExternalToolRunner tools) {
     Files.deleteIfExists(recordFile(directory));
   }
 
-  /// An unreachable server must not prevent a detach. The [RemoteAttachmentMonitor] tries again.
-  private static void releaseAtServer(Attachment attachment) {
+  /// An unreachable server must not prevent a detach. One on this host sees that the record is
+  /// gone.
+  private void releaseOrDefer(Path directory, Attachment attachment) throws IOException {
     try {
-      attachment.source().release();
+      releaseAtServer(attachment);
     } catch (IOException e) {
       LOG.log(
-          Level.WARNING,
+          attachment.source().socket().isPresent() ? Level.DEBUG : Level.WARNING,
           "the server may still list {0} as attached here: {1}",
           attachment.displayName(),
           e.getMessage());
+      if (attachment.isRemote() && e instanceof StorageException.Failed) {
+        Files.move(
+            recordFile(directory), unreleasedFile(attachment), StandardCopyOption.ATOMIC_MOVE);
+        services.startDaemon();
+      }
     }
+  }
+
+  /// Tells the server that an attachment has ended. Idempotent.
+  void releaseAtServer(Attachment attachment) throws IOException {
+    var _ = services.request(attachment, NbdControlRequest.Operation.RELEASE);
+    forgetUnreleased(attachment);
+  }
+
+  void forgetUnreleased(Attachment attachment) throws IOException {
+    Files.deleteIfExists(unreleasedFile(attachment));
+  }
+
+  private Path unreleasedFile(Attachment attachment) {
+    return Path.of(directory(Objects.requireNonNull(attachment.source().claim())) + UNRELEASED);
   }
 
   /// Removes the device, or returns false if a program keeps it open.
   private boolean release(Path directory, Path device) throws IOException {
-    // While it is open here, its number cannot pass to another volume.
-    int descriptor =
-        LinuxSyscalls.open(device.toString(), LinuxSyscalls.O_RDONLY | LinuxSyscalls.O_CLOEXEC, 0);
-    try {
-      if (deviceOf(directory).isPresent() && Files.notExists(directory.resolve(WATCHED))) {
-        releaseOnClose(directory, device);
+    try (var _ = kernel.pin(device)) {
+      if (deviceOf(directory).isPresent() && Files.notExists(directory.resolve(RELEASING))) {
+        kernel.removeOnClose(device, directory.toString());
       }
-    } finally {
-      LinuxSyscalls.close(descriptor);
     }
     return await(() -> deviceOf(directory).isEmpty());
   }
 
-  private void releaseOnClose(Path directory, Path device) throws IOException {
-    if (isLoop(device)) {
-      tools.runChecked(MOUNT, List.of("losetup", "--detach", device.toString()));
-    } else {
-      kernelClient().disconnectOnClose(device, directory.toString());
-    }
-  }
-
-  private void watch(Path directory, Path device) throws IOException {
-    // A remote attachment has a monitor instead.
-    if (!directory.resolve(WATCHED).toFile().createNewFile() || record(directory).isRemote()) {
-      return;
-    }
-    var attribute =
-        BLOCK_DEVICES
-            .resolve(device.getFileName())
-            .resolve(isLoop(device) ? LOOP_BACKEND : NBD_BACKEND);
-    var backend = isLoop(device) ? proxy(directory).file() : directory;
-    var command = new ArrayList<>(ExternalToolRunner.ownScope("cleanup of " + device));
-    command.addAll(
-        List.of(
-            "env",
-            "-C",
-            directory.toString(),
-            "setsid",
-            "-f",
-            "sh",
-            "-c",
-            "exec >/dev/null 2>&1\n" + WATCHER_SCRIPT,
-            "lumeo-attachment-watcher",
-            attribute.toString(),
-            backend.toString(),
-            lockFile("", directory).toString()));
-    tools.runChecked("util-linux", command);
+  private static void mark(Path directory, String file) throws IOException {
+    Files.writeString(directory.resolve(file), "");
   }
 
   /// Fails all pending and future I/O of an attachment, so that it can be unmounted without its
@@ -491,10 +469,13 @@ public record DeviceAttacher(Path root, ExternalToolRunner tools) {
   }
 
   private void abort(Path directory) throws IOException {
-    var device = deviceOf(directory).filter(DeviceAttacher::isNbd);
+    var device = deviceOf(directory);
+    if (device.filter(KernelDevices::isNbd).isPresent()) {
+      kernel.disconnect(device.get());
+      mark(directory, RELEASING);
+    }
     if (device.isPresent()) {
-      kernelClient().disconnect(device.get());
-      watch(directory, device.get()); // it disappears when it is closed
+      mark(directory, ABORTED);
     }
     proxy(directory).kill();
   }
@@ -509,17 +490,24 @@ public record DeviceAttacher(Path root, ExternalToolRunner tools) {
     }
   }
 
-  /// Restarts the proxy of an NBD device whose I/O waits for one. A failure is logged.
+  /// Restarts the proxy of an NBD device whose I/O waits for one.
   void recover(Attachment attachment) throws IOException {
     if (!hasLostProxy(attachment)) {
       return;
     }
     var directory = directory(attachment.id());
     try (var _ = lock(directory)) {
-      var device = deviceOf(directory).filter(DeviceAttacher::isNbd);
+      var device = deviceOf(directory);
       if (device.isPresent() && hasLostProxy(attachment)) {
         resume(directory, device.get());
       }
+    }
+  }
+
+  /// As [#recover], for a caller that can go on without the proxy. A failure is logged.
+  void tryToRecover(Attachment attachment) {
+    try {
+      recover(attachment);
     } catch (IOException e) {
       LOG.log(
           Level.WARNING,
@@ -534,33 +522,17 @@ public record DeviceAttacher(Path root, ExternalToolRunner tools) {
   ///
   /// @throws IOException if the lock file is inaccessible
   public Closeable lockSequence(String id) throws IOException {
-    return flock(lockFile("sequence-", directory(id)));
+    return LockFile.acquire(lockFile("sequence-", directory(id)));
   }
 
   private Closeable lock(Path directory) throws IOException {
-    return flock(lockFile("", directory));
+    return LockFile.acquire(lockFile("", directory));
   }
 
   /// Attachments share a fixed number of lock files, so that none has to be deleted.
   private Path lockFile(String prefix, Path directory) throws IOException {
     var locks = Files.createDirectories(root.resolveSibling(root.getFileName() + ".locks"));
     return locks.resolve(prefix + String.valueOf(directory.getFileName()).substring(0, 3));
-  }
-
-  private static Closeable flock(Path file) throws IOException {
-    int descriptor =
-        LinuxSyscalls.open(
-            file.toString(),
-            LinuxSyscalls.O_RDWR | LinuxSyscalls.O_CREAT | LinuxSyscalls.O_CLOEXEC,
-            0600);
-    int result =
-        descriptor < 0 ? descriptor : LinuxSyscalls.flock(descriptor, LinuxSyscalls.LOCK_EX);
-    if (result < 0) {
-      LinuxSyscalls.close(descriptor);
-      throw new StorageException.Failed(
-          "cannot lock %s: %s".formatted(file, Errno.describe(-result)));
-    }
-    return () -> LinuxSyscalls.close(descriptor);
   }
 
   private Path create(Path directory, Attachment attachment) throws IOException {
@@ -574,21 +546,19 @@ public record DeviceAttacher(Path root, ExternalToolRunner tools) {
     if (attachment.isDirect()) {
       return Path.of(source.address()).toRealPath();
     }
-    ShutdownUnmounter.register(attachment);
-    if (attachment.isRemote()) {
-      RemoteAttachmentMonitor.start(attachment);
-    }
-    var kernel = loadKernelClient();
-    if (kernel.isPresent()) {
+    services.registerForShutdown(attachment);
+    services.startDaemon();
+    boolean hasNbd = kernel.enableNbd();
+    if (hasNbd) {
       proxy(directory).startNbd(attachment);
     } else {
       proxy(directory).startFuse(attachment);
     }
     if (attachment.hasOverlay()) {
-      replayJournal(directory, connect(directory, kernel, false, false));
+      replayJournal(directory, connect(directory, hasNbd, false, false));
     }
     return connect(
-        directory, kernel, source.readOnly(), attachment.purpose() == Attachment.Purpose.DEVICE);
+        directory, hasNbd, source.readOnly(), attachment.purpose() == Attachment.Purpose.DEVICE);
   }
 
   /// Records an attachment here and at its server. Sets the modes regardless of the umask: an
@@ -600,11 +570,7 @@ public record DeviceAttacher(Path root, ExternalToolRunner tools) {
         directory,
         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     writeRecord(directory, attachment);
-    // Root may let any user serve its directory.
-    attachment
-        .source()
-        .acquire(
-            recordFile(directory), "root".equals(attachment.owner()) ? null : attachment.owner());
+    services.acquire(attachment, recordFile(directory));
   }
 
   private static void writeRecord(Path directory, Attachment attachment) throws IOException {
@@ -624,37 +590,26 @@ public record DeviceAttacher(Path root, ExternalToolRunner tools) {
     }
   }
 
-  private Path connect(
-      Path directory, Optional<KernelNbdClient> kernel, boolean readOnly, boolean withPartitions)
+  private Path connect(Path directory, boolean hasNbd, boolean readOnly, boolean withPartitions)
       throws IOException {
     var proxy = proxy(directory);
-    if (kernel.isPresent()) {
-      return kernel.get().connect(proxy.socket(), directory.toString(), readOnly);
-    }
-    // No --direct-io: over QEMU's FUSE export it has corrupted scattered small writes.
-    var command = new ArrayList<>(List.of("losetup", "--find", "--show"));
-    if (readOnly) {
-      command.add("--read-only");
-    }
-    if (withPartitions) {
-      command.add("--partscan");
-    }
-    command.add(proxy.file().toString());
-    return Path.of(tools.runChecked(MOUNT, command));
+    return hasNbd
+        ? kernel.createNbd(proxy.socket(), directory.toString(), readOnly)
+        : kernel.createLoop(proxy.file(), readOnly, withPartitions);
   }
 
   /// Restarts a dead proxy. Returns false if the device is lost: a FUSE file dies with its daemon.
   private boolean resume(Path directory, Path device) throws IOException {
     var attachment = record(directory);
     var proxy = proxy(directory);
-    if (!isNbd(device)) {
+    if (!KernelDevices.isNbd(device) || isAborted(attachment)) {
       return !hasLostProxy(attachment);
     }
     if (!proxy.isRunning()) {
       proxy.startNbd(attachment);
     }
     try {
-      kernelClient().reconnect(device, proxy.socket(), directory.toString());
+      kernel.reconnect(device, proxy.socket(), directory.toString());
     } catch (IOException e) {
       proxy.kill(); // so that recovery tries again
       throw e;
@@ -665,7 +620,7 @@ public record DeviceAttacher(Path root, ExternalToolRunner tools) {
   private Optional<Path> deviceOf(Path directory) throws IOException {
     var attachment = read(recordFile(directory));
     return attachment.isPresent()
-        ? deviceOf(attachment.get(), devicesByBackend())
+        ? deviceOf(attachment.get(), kernel.byBackend())
         : Optional.empty();
   }
 
@@ -681,44 +636,13 @@ public record DeviceAttacher(Path root, ExternalToolRunner tools) {
         .findFirst();
   }
 
-  /// The NBD devices by their names, and the loop devices by their files.
-  private static Map<String, Path> devicesByBackend() throws IOException {
-    var devices = new HashMap<String, Path>();
-    for (var disk : children(BLOCK_DEVICES)) {
-      var device = Path.of("/dev").resolve(disk.getFileName());
-      try {
-        devices.put(
-            Files.readString(disk.resolve(isLoop(device) ? LOOP_BACKEND : NBD_BACKEND)).strip(),
-            device);
-      } catch (IOException _) {
-        // It is another kind of device, or is detached or being detached.
-      }
-    }
-    return devices;
-  }
-
-  private Optional<KernelNbdClient> loadKernelClient() throws IOException {
-    if (Files.notExists(Path.of("/sys/module/nbd"))
-        && Files.isDirectory(Path.of("/lib/modules", System.getProperty("os.version")))) {
-      tools.run("kmod", List.of("modprobe", "--quiet", "nbd")); // fails if there is no module
-    }
-    return KernelNbdClient.find();
-  }
-
-  private static KernelNbdClient kernelClient() throws IOException {
-    return KernelNbdClient.find()
-        .orElseThrow(() ->
-            new StorageException.Unsupported(
-                "cannot configure NBD devices here; use the host's network namespace"));
-  }
-
   /// The name is hashed, because it may come from a client and a socket's path is limited.
   Path directory(String name) {
     return root.resolve(UUID.nameUUIDFromBytes(name.getBytes(UTF_8)).toString());
   }
 
   VolumeProxy proxy(Path directory) {
-    return new VolumeProxy(directory, tools);
+    return services.proxy(directory);
   }
 
   private static Path recordFile(Path directory) {
@@ -740,27 +664,6 @@ public record DeviceAttacher(Path root, ExternalToolRunner tools) {
     }
   }
 
-  static boolean isLoop(Path device) {
-    return device.toString().startsWith("/dev/loop");
-  }
-
-  private static boolean isNbd(Path device) {
-    return device.toString().startsWith("/dev/nbd");
-  }
-
-  /// Whether it is neither mounted in any namespace nor held by another device.
-  static boolean isUnclaimed(Path device) {
-    int descriptor =
-        LinuxSyscalls.open(
-            device.toString(),
-            LinuxSyscalls.O_RDONLY | LinuxSyscalls.O_EXCL | LinuxSyscalls.O_CLOEXEC,
-            0);
-    if (descriptor >= 0) {
-      LinuxSyscalls.close(descriptor);
-    }
-    return descriptor != -Errno.EBUSY;
-  }
-
   private static List<Path> children(Path directory) throws IOException {
     try (var files = Files.list(directory)) {
       return files.toList();
@@ -771,8 +674,8 @@ public record DeviceAttacher(Path root, ExternalToolRunner tools) {
     boolean holds() throws IOException;
   }
 
-  private static boolean await(Condition condition) throws IOException {
-    var retries = new RetryWindow(SETTLE_TIMEOUT, POLL);
+  private boolean await(Condition condition) throws IOException {
+    var retries = new RetryWindow(settleTimeout, POLL);
     while (!condition.holds()) {
       if (!retries.awaitNextAttempt()) {
         return false;

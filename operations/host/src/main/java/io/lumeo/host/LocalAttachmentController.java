@@ -72,7 +72,7 @@ public record LocalAttachmentController(DeviceAttacher devices) implements Attac
     if (problem == null && isRoot && devices.hasLostProxy(attachment)) {
       problem = DeviceAttacher.PROXY_EXITED;
       state =
-          DeviceAttacher.isLoop(device)
+          KernelDevices.isLoop(device)
               ? FileSystemInfo.MountState.FAILED
               : FileSystemInfo.MountState.WAITING;
     }

@@ -23,8 +23,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 
-/// The LUKS layer of a running [VolumeProxy]. QEMU reads the key files. Callers hold the
-/// attachment's lock. See `docs/design/encryption.md`.
+/// The LUKS layer of a running [QemuProxy]. QEMU reads the key files. Callers hold the attachment's
+/// lock. See `docs/design/encryption.md`.
 public final class ProxyEncryption {
   /// The node that shows the decrypted volume.
   static final String PLAINTEXT_NODE = "plaintext";
@@ -44,10 +44,10 @@ public final class ProxyEncryption {
     T apply(LuksHeaderEditor editor) throws IOException;
   }
 
-  private final VolumeProxy proxy;
+  private final QemuProxy proxy;
   private final Attachment attachment;
 
-  ProxyEncryption(VolumeProxy proxy, Attachment attachment) {
+  ProxyEncryption(QemuProxy proxy, Attachment attachment) {
     this.proxy = proxy;
     this.attachment = attachment;
   }

@@ -137,9 +137,9 @@ public final class ShutdownUnmounter {
             warnings);
       }
     }
-    // systemd has unmounted these, and their monitors may not finish while the network is up.
+    // systemd has unmounted these, and the daemon may not finish while the network is up.
     for (var attachment : DEVICES.records(Attachment::isRemote)) {
-      DEVICES.removeIfEnded(attachment);
+      DEVICES.removeIfIncomplete(attachment.id());
     }
     Files.writeString(RELEASED, "");
     return true;
@@ -149,7 +149,7 @@ public final class ShutdownUnmounter {
   private static void abortUnserved(Consumer<String> warnings) throws IOException {
 
     for (var attachment : DEVICES.list(it -> !it.isDirect()).keySet()) {
-      DEVICES.recover(attachment);
+      DEVICES.tryToRecover(attachment);
       if (attachment.isRemote() && !DEVICES.hasLostProxy(attachment)) {
         continue; // its server may return; see abortIfStalled
       }

@@ -1,10 +1,12 @@
 package io.lumeo.host;
 
+import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.ChangeAuditContext;
@@ -12,39 +14,47 @@ import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanOutcome;
 import java.io.Closeable;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /// Freezes the file systems of attached volumes around a snapshot or clone. If a volume is in use
 /// and cannot be frozen, its snapshot is still taken, with a warning and the tag
 /// [VolumeTags#CRASH_CONSISTENT].
+///
+/// @param inUse the volumes, by UUID, that have an NBD or RBD client or a writing attachment
 record SnapshotFreezer(
     StorageSystem driver,
     AttachmentController controller,
-    AttachmentAwareStorageSystem.Lookup attachments) {
+    AttachmentAwareStorageSystem.Lookup attachments,
+    Map<String, Volume> inUse) {
+  private static final Duration REMOTE_TIMEOUT = Duration.ofSeconds(30);
 
-  /// Marks the snapshots of volumes that are used by a virtual machine or on another host.
-  ///
-  /// @param open the names, by UUID, of the volumes that have a client
-  Plan markUnfreezable(
-      Plan plan, Map<String, String> open, FileSystemChangeExecutor.Planner planner)
+  /// Marks the snapshots of volumes whose client is not an attachment, such as a virtual machine.
+  Plan markUnfreezable(Plan plan, FileSystemChangeExecutor.Planner planner)
       throws StorageSystemException {
     var snapshots = new ArrayList<Change.CreateSnapshot>();
     var warnings = new ArrayList<String>();
     for (var snapshot : snapshotsOf(plan.change())) {
-      var name = open.get(snapshot.volume());
+      var volume = inUse.get(snapshot.volume());
       var tags = new TreeSet<>(snapshot.tags());
-      if (name != null
+      if (volume != null
+          && HolderRequestSender.toWriter(driver, volume, VolumeHolder.Kind.ATTACHMENT).isEmpty()
           && !tags.contains(VolumeTags.QUIESCED)
           && attachments.find(snapshot.volume()::equals).isEmpty()) {
         tags.add(VolumeTags.CRASH_CONSISTENT);
         warnings.add(
-            warning("snapshot", name, "Lumeo cannot freeze the client that uses the volume"));
+            warning(
+                "snapshot", volume.name(), "Lumeo cannot freeze the client that uses the volume"));
       }
       snapshots.add(JsonRecordMapper.with(snapshot, "tags", tags));
     }
@@ -69,39 +79,61 @@ record SnapshotFreezer(
     if (origins.isEmpty()) {
       return driver.apply(plan, progress);
     }
-    var frozen = new LinkedHashMap<Attachment, Closeable>();
-    var failures = new LinkedHashMap<Attachment, String>();
+    var names = new HashMap<String, String>();
+    var local = attachments.find(origins::contains);
+    local.forEach(status -> names.put(status.attachment().id(), status.attachment().displayName()));
+    var elsewhere =
+        origins.stream()
+            .distinct()
+            .filter(uuid -> !names.containsKey(uuid))
+            .flatMap(uuid -> Stream.ofNullable(inUse.get(uuid)))
+            .toList();
+    elsewhere.forEach(volume -> names.put(volume.uuid(), volume.name()));
+    var failures = new LinkedHashMap<String, String>();
     PlanOutcome outcome;
-    try {
-      // All processes use this order, so overlapping groups do not deadlock.
-      for (var status : attachments.find(origins::contains)) {
-        try {
-          frozen.put(status.attachment(), freeze(status));
-        } catch (IOException e) {
-          failures.put(status.attachment(), String.valueOf(e.getMessage()));
-        }
-      }
-      outcome = driver.apply(plan, progress);
-    } finally {
-      frozen.forEach((attachment, freeze) -> {
-        try {
-          freeze.close();
-        } catch (IOException e) {
-          failures.put(attachment, String.valueOf(e.getMessage()));
-        }
-      });
+    try (var remote = new RemoteFreeze(driver, failures::putIfAbsent)) {
+      remote.start(elsewhere, REMOTE_TIMEOUT);
+      outcome = applyFrozen(plan, progress, local, failures);
     }
     for (var failure : failures.entrySet()) {
       outcome =
           outcome.withWarning(
               warning(
                   isClone ? "clone" : "snapshot",
-                  failure.getKey().displayName(),
+                  Objects.requireNonNull(names.get(failure.getKey())),
                   failure.getValue()));
     }
     return failures.isEmpty() || isClone
         ? outcome
-        : tag(outcome, failures.keySet().stream().map(Attachment::id).toList());
+        : tag(outcome, new ArrayList<>(failures.keySet()));
+  }
+
+  /// @param local in the order that all processes use, so that overlapping groups do not deadlock
+  private PlanOutcome applyFrozen(
+      Plan plan,
+      ProgressMonitor progress,
+      Collection<AttachmentStatus> local,
+      Map<String, String> failures)
+      throws StorageSystemException {
+    var frozen = new LinkedHashMap<String, Closeable>();
+    try {
+      for (var status : local) {
+        try {
+          frozen.put(status.attachment().id(), freeze(status));
+        } catch (IOException e) {
+          failures.put(status.attachment().id(), String.valueOf(e.getMessage()));
+        }
+      }
+      return driver.apply(plan, progress);
+    } finally {
+      frozen.forEach((uuid, freeze) -> {
+        try {
+          freeze.close();
+        } catch (IOException e) {
+          failures.put(uuid, String.valueOf(e.getMessage()));
+        }
+      });
+    }
   }
 
   /// Does not wait for a device that is known not to respond.

@@ -113,7 +113,7 @@ public final class VolumeMounter {
     var fileSystem = status.fileSystem();
     if (fileSystem == null
         && status.attachment().purpose() == Attachment.Purpose.MOUNT
-        && DeviceAttacher.isUnclaimed(Path.of(status.device()))) {
+        && DEVICES.kernel.isUnclaimed(Path.of(status.device()))) {
       DEVICES.detach(id);
     } else if (fileSystem != null && status.is(FileSystemInfo.MountState.FAILED)) {
       var failure =
@@ -142,7 +142,7 @@ public final class VolumeMounter {
       throws IOException {
     boolean writable = !attachment.source().readOnly();
     long unusedBytes = 0;
-    if (writable && !options.contains("ro") && DeviceAttacher.isUnclaimed(device)) {
+    if (writable && !options.contains("ro") && DEVICES.kernel.isUnclaimed(device)) {
       requireConsistent(attachment, device, type);
       unusedBytes = FILE_SYSTEMS.unusedDeviceBytes(device);
     }
@@ -216,7 +216,7 @@ public final class VolumeMounter {
     var attachment = status.attachment();
     var device = Path.of(status.device());
     requireNoContainer(status);
-    DEVICES.recover(attachment);
+    DEVICES.tryToRecover(attachment);
     var problem = DEVICES.problem(attachment);
     if (problem.isPresent()) {
       boolean mayHaveWrites =

@@ -14,6 +14,7 @@ import io.lumeo.nbd.NbdControlRequest.Operation;
 import io.lumeo.nbd.NbdExportName;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.nbd.client.NbdRefusalException;
+import io.lumeo.nbd.server.NbdAllocationContext;
 import io.lumeo.storage.naming.RbdAddress;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -119,27 +120,12 @@ public record VolumeSource(
     }
   }
 
-  /// Tells the server that the attachment has ended. One on this host also notices that by itself.
-  /// Idempotent.
-  void release() throws IOException {
-    if (hasHolder() && (remote != null || serverProblem().isEmpty())) {
-      var _ = control(Operation.RELEASE, holder(null), null);
-    }
+  /// Sends a request about its holder.
+  NbdControlRequest.ControlReply request(Operation operation) throws IOException {
+    return control(operation, holder(null), null);
   }
 
-  /// Whether its server says that it was detached by force, so that all its I/O fails.
-  public boolean isDetached() {
-    try {
-      if (hasHolder()) {
-        var _ = control(Operation.CHECK, holder(null), null);
-      }
-      return false;
-    } catch (IOException e) {
-      return e instanceof StorageException.NotFound;
-    }
-  }
-
-  private boolean hasHolder() {
+  boolean hasHolder() {
     return claim != null && (generation == null || remote != null);
   }
 
@@ -238,7 +224,6 @@ public record VolumeSource(
 
   /// Whether a new connection would get this size. A gateway learns it with its next heartbeat.
   boolean hasGrownTo(long sizeBytes) throws IOException {
-    // The root helper has no network access.
     return socket().isEmpty() || control(Operation.IDENTIFY, null, null).sizeBytes() >= sizeBytes;
   }
 
@@ -308,6 +293,11 @@ public record VolumeSource(
     } else if (unix.matches()) {
       options.putAll(
           nbdOptions(Map.of("type", "unix", "path", unix.group(2)), unix.group(1), trimZeroes));
+      if (claim != null) {
+        // The directory's owner can replace the socket. Another Lumeo server rejects the holder's
+        // ID, and any other program lacks this context, which QEMU requires in every handshake.
+        options.put("x-dirty-bitmap", NbdAllocationContext.SPACE.contextName());
+      }
     } else if (tcp.matches()) {
       var server = Map.of("type", "inet", "host", tcp.group(1), "port", tcp.group(2));
       options.putAll(nbdOptions(server, tcp.group(3), trimZeroes));

@@ -66,17 +66,17 @@ class AttachmentHelperTest {
   }
 
   private Path socket() {
-    return directory.resolve("s");
+    return directory.resolve("s.sock");
   }
 
   private AttachmentHelperServer start(String... administrators) throws IOException {
     return AttachmentHelperServer.start(
-        socket(), new FakeController(true, calls), Set.of(administrators));
+        socket(), new FakeController(true, calls), _ -> true, Set.of(administrators));
   }
 
   private AttachmentController client() {
     return new AttachmentHelperClient(
-        socket(), new FakeController(false, new LinkedBlockingQueue<>()));
+        directory, new FakeController(false, new LinkedBlockingQueue<>()));
   }
 
   private List<String> controllable() throws IOException {

@@ -345,6 +345,7 @@ class HolderModelTest {
               host,
               isRemote() ? NbdPeer.Trust.REMOTE : NbdPeer.Trust.OWNER,
               isRemote() ? null : HolderLifetime.ofPath(lifetime),
+              null,
               () -> {});
     }
 

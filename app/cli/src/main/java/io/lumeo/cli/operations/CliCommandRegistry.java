@@ -56,7 +56,7 @@ public final class CliCommandRegistry {
             () -> new AgentCommand(session, monitoring)),
         new SubcommandDefinition(
             "helper",
-            "Run the root helper that executes LVM commands for the server.",
+            "Run the root helper for attached volumes and LVM commands.",
             () -> new RootHelperCommand(session)),
         new SubcommandDefinition(
             "config",

@@ -37,16 +37,25 @@ final class RootHelperCommand implements Callable<Integer> {
       description = "User who may connect in addition to root; repeatable (default: lumeo).")
   private List<String> users = List.of("lumeo");
 
+  @Option(
+      names = "--on-demand",
+      description = "Only supervise attached volumes, while there are any; attaching starts this.")
+  private boolean onDemand;
+
   RootHelperCommand(CliSession session) {
     this.session = session;
   }
 
   @Override
   public Integer call() throws IOException, InterruptedException {
+    var daemons = new DaemonRunnerService(session.context(new CliConfigurationOptions()));
+    if (onDemand) {
+      daemons.runHelperOnDemand();
+      return 0;
+    }
     var listening =
         "listening at %s; allowed users: %s%n".formatted(socket, String.join(", ", users));
-    new DaemonRunnerService(session.context(new CliConfigurationOptions()))
-        .runHelper(socket, users, () -> session.console().print(listening));
+    daemons.runHelper(socket, users, () -> session.console().print(listening));
     return 0;
   }
 }

@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// @param machine for an attachment, an ID of its machine that survives a reboot; otherwise empty
 /// @param gateway the node name of its gateway; empty in a pool
 /// @param lifetime null unless it runs on its server's host
+/// @param endpoints null unless it is a guest with a certificate
 public record VolumeHolder(
     String id,
     Kind kind,
@@ -33,7 +34,9 @@ public record VolumeHolder(
     String host,
     String machine,
     String gateway,
-    @Nullable HolderLifetime lifetime) {
+    @Nullable HolderLifetime lifetime,
+    @Nullable TcpEndpoints endpoints,
+    HolderRequest request) {
   /// The client name of the server's own user, root and loopback.
   public static final String LOCAL = "local";
 
@@ -60,6 +63,36 @@ public record VolumeHolder(
     READER,
     /// It was detached by force, and all its I/O fails.
     BLOCKED
+  }
+
+  /// A request to a holder from a command, which may run on another host. It changes no rights.
+  public enum HolderRequest {
+    NONE,
+    /// The host of an attachment is asked to freeze its file system.
+    FREEZE,
+    /// That host has done so, and thaws it when the request is withdrawn.
+    FROZEN,
+    /// The server of a guest is asked to disconnect it if its volume has grown. NBD tells the size
+    /// only in the handshake.
+    RECONNECT;
+
+    /// Whether the file system should be frozen now.
+    public boolean wantsFreeze() {
+      return this == FREEZE || this == FROZEN;
+    }
+  }
+
+  /// A holder without endpoints or a request.
+  public VolumeHolder(
+      String id,
+      Kind kind,
+      Access access,
+      String client,
+      String host,
+      String machine,
+      String gateway,
+      @Nullable HolderLifetime lifetime) {
+    this(id, kind, access, client, host, machine, gateway, lifetime, null, HolderRequest.NONE);
   }
 
   /// The reservation of a Kubernetes node.
@@ -124,7 +157,13 @@ public record VolumeHolder(
   }
 
   VolumeHolder with(Access newAccess, String newGateway) {
-    return new VolumeHolder(id, kind, newAccess, client, host, machine, newGateway, lifetime);
+    return new VolumeHolder(
+        id, kind, newAccess, client, host, machine, newGateway, lifetime, endpoints, request);
+  }
+
+  VolumeHolder with(@Nullable TcpEndpoints newEndpoints, HolderRequest newRequest) {
+    return new VolumeHolder(
+        id, kind, access, client, host, machine, gateway, lifetime, newEndpoints, newRequest);
   }
 
   VolumeHolder with(Access newAccess) {
@@ -134,7 +173,12 @@ public record VolumeHolder(
   /// The form in catalogs, the masters' log and NBD options: the URL-encoded components, separated
   /// by colons.
   public String encode() {
-    var fields = new ArrayList<Object>(List.of(id, kind, access, client, host, machine, gateway));
+    var fields =
+        new ArrayList<Object>(List.of(id, kind, access, client, host, machine, gateway, request));
+    fields.addAll(
+        endpoints == null
+            ? List.of("")
+            : List.of(endpoints.serverAddress(), endpoints.serverPort(), endpoints.clientPort()));
     if (lifetime != null) {
       fields.addAll(
           List.of(
@@ -156,14 +200,20 @@ public record VolumeHolder(
     var in =
         Stream.of(text.split(":", -1)).map(field -> URLDecoder.decode(field, UTF_8)).iterator();
     try {
-      return new VolumeHolder(
-          in.next(),
-          Kind.valueOf(in.next()),
-          Access.valueOf(in.next()),
-          in.next(),
-          in.next(),
-          in.next(),
-          in.next(),
+      var id = in.next();
+      var kind = Kind.valueOf(in.next());
+      var access = Access.valueOf(in.next());
+      var client = in.next();
+      var host = in.next();
+      var machine = in.next();
+      var gateway = in.next();
+      var request = HolderRequest.valueOf(in.next());
+      var server = in.next();
+      var endpoints =
+          server.isEmpty()
+              ? null
+              : new TcpEndpoints(server, Integer.parseInt(in.next()), Integer.parseInt(in.next()));
+      var lifetime =
           in.hasNext()
               ? new HolderLifetime(
                   in.next(),
@@ -171,7 +221,9 @@ public record VolumeHolder(
                   Long.parseLong(in.next()),
                   Long.parseLong(in.next()),
                   in.next())
-              : null);
+              : null;
+      return new VolumeHolder(
+          id, kind, access, client, host, machine, gateway, lifetime, endpoints, request);
     } catch (NoSuchElementException e) {
       throw new IllegalArgumentException("a holder lacks a field", e);
     }

@@ -2,6 +2,7 @@ package io.lumeo.block.holder;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.VolumeHolder.Access;
+import io.lumeo.block.holder.VolumeHolder.HolderRequest;
 import io.lumeo.block.holder.VolumeHolder.Kind;
 import io.lumeo.problem.RemedyAction;
 import java.util.Comparator;
@@ -137,9 +138,13 @@ public record VolumeHolders(long version, List<VolumeHolder> entries) {
     }
     var twins = disconnectedTwins(guest, connected);
     // If one of several indistinguishable guests was refused, this may be that one.
-    return twins.stream().allMatch(VolumeHolder::mayWrite)
-        ? release(it -> twins.contains(it) && !it.equals(resumed))
-        : refuse(twins::contains);
+    var settled =
+        twins.stream().allMatch(VolumeHolder::mayWrite)
+            ? release(it -> twins.contains(it) && !it.equals(resumed))
+            : refuse(twins::contains);
+    return settled.replace(
+        it -> it.id().equals(resumed.id()) && it.access() != Access.BLOCKED,
+        it -> it.with(guest.endpoints(), it.request()));
   }
 
   /// Passes a guest's rights to its newer connection, if it has made one while the lost one was
@@ -189,6 +194,11 @@ public record VolumeHolders(long version, List<VolumeHolder> entries) {
   public VolumeHolders refuse(Predicate<VolumeHolder> selected) {
     return replace(
         selected.and(it -> it.kind() == Kind.GUEST && it.mayWrite()), it -> it.with(Access.READER));
+  }
+
+  /// Sets the request of the selected holders.
+  public VolumeHolders request(Predicate<VolumeHolder> selected, HolderRequest request) {
+    return replace(selected, it -> it.with(it.endpoints(), request));
   }
 
   /// Removes entries. A standby that is left alone becomes the writer.

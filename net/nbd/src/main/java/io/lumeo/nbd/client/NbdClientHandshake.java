@@ -75,9 +75,12 @@ final class NbdClientHandshake {
             reply -> {
               if (reply.type == NbdControlRequest.OPTION && replies.isEmpty()) {
                 long sizeBytes = reply.data.getLong();
+                boolean wantsFreeze = reply.data.get() != 0;
                 replies.add(
                     new NbdControlRequest.ControlReply(
-                        VolumeHolder.sanitize(UTF_8.decode(reply.data).toString()), sizeBytes));
+                        VolumeHolder.sanitize(UTF_8.decode(reply.data).toString()),
+                        sizeBytes,
+                        wantsFreeze));
               }
             });
     var _ = handshake.tryOption(NbdProtocol.OPT_ABORT, new byte[0]);

@@ -23,13 +23,11 @@ record LegacyExportName(
     boolean isGuest) {
   private static final Pattern SYNTAX =
       Pattern.compile(
-          "(?s)(?:(identify|refresh)/|(exclusive|attach|take-over|attached|detach)/([^/]+)/)?((?:shared/)?(?:trim-zeroes/)?)(?:generation/(\\d{1,18})/)?(.*)");
+          "(?s)(?:(identify)/|(exclusive|attach|take-over|attached|detach)/([^/]+)/)?((?:shared/)?(?:trim-zeroes/)?)(?:generation/(\\d{1,18})/)?(.*)");
   private static final Map<String, Operation> OPERATIONS =
       Map.of(
           "identify",
           Operation.IDENTIFY,
-          "refresh",
-          Operation.REFRESH,
           "attach",
           Operation.ATTACH,
           "take-over",

@@ -2,7 +2,9 @@ package io.lumeo.nbd.server;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.HolderLifetime;
+import io.lumeo.block.holder.TcpEndpoints;
 import io.lumeo.block.holder.VolumeHolder;
+import io.lumeo.block.holder.VolumeHolder.HolderRequest;
 import io.lumeo.nbd.NbdContentId;
 import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.NbdControlRequest.Operation;
@@ -35,9 +37,6 @@ final class NbdClientExports implements NbdNegotiationHandler {
 
   /// The grant of the last export opened.
   private volatile @Nullable NbdGrant grant;
-
-  /// The size of the selected export, if its client is a guest.
-  private volatile long reconnectingSizeBytes = Long.MAX_VALUE;
 
   /// The name of the last export opened.
   private LegacyExportName opened = LegacyExportName.parse("");
@@ -111,33 +110,48 @@ final class NbdClientExports implements NbdNegotiationHandler {
     } else if (!opened.name().holder().isEmpty()) {
       return InaccessibleExport.replacing(export);
     }
-    reconnectingSizeBytes = opened.isGuest() ? export.device().sizeBytes() : Long.MAX_VALUE;
+
     return export;
   }
 
   @Override
   public NbdControlRequest.ControlReply execute(NbdControlRequest request) throws IOException {
     var found = findGrant(request.export(), request);
-    var operation = request.operation();
-    if (operation == Operation.RELEASE || operation == Operation.CHECK) {
-      var uuid = found == null ? request.export() : found.uuid();
-      var id = holderOf(request).id();
-      if (operation == Operation.RELEASE) {
-        registry().release(uuid, id, peer(found, false));
-      } else if (!registry().isAttached(uuid, id, peer(found, false))) {
-        throw new StorageException.NotFound("the attachment is no longer recorded");
+    var uuid = found == null ? request.export() : found.uuid();
+    return switch (request.operation()) {
+      case IDENTIFY, ATTACH, TAKE_OVER -> executeOnExport(request, found);
+      case RELEASE -> {
+        registry().release(uuid, holderOf(request).id(), peer(found, false));
+        yield new NbdControlRequest.ControlReply(uuid, 0, false);
       }
-      return new NbdControlRequest.ControlReply(uuid, 0);
-    }
+      case CHECK, FROZEN, THAWED -> {
+        var peer = peer(found, false);
+        var id = holderOf(request).id();
+        if (request.operation() != Operation.CHECK) {
+          registry().answerFreeze(uuid, id, peer, request.operation() == Operation.FROZEN);
+        }
+        yield new NbdControlRequest.ControlReply(
+            uuid, 0, registry().attachment(uuid, id, peer).request().wantsFreeze());
+      }
+    };
+  }
+
+  private NbdControlRequest.ControlReply executeOnExport(
+      NbdControlRequest request, @Nullable NbdGrant found) throws IOException {
     try (var export = open(request.export(), found, true)) {
-      if (operation == Operation.ATTACH || operation == Operation.TAKE_OVER) {
+      if (request.operation() != Operation.IDENTIFY) {
         registry()
             .attach(
-                export, holderOf(request), peer(found, false), operation == Operation.TAKE_OVER);
-      } else if (operation == Operation.REFRESH && !export.readOnly()) {
-        server.disconnectOutdatedClients(export);
+                export,
+                holderOf(request),
+                peer(found, false),
+                request.operation() == Operation.TAKE_OVER);
       }
-      return new NbdControlRequest.ControlReply(uuidOf(export), export.device().sizeBytes());
+      var own = Optional.ofNullable(request.holder()).flatMap(it -> export.holders().find(it.id()));
+      return new NbdControlRequest.ControlReply(
+          uuidOf(export),
+          export.device().sizeBytes(),
+          own.filter(it -> it.request() == HolderRequest.FREEZE).isPresent());
     }
   }
 
@@ -179,11 +193,6 @@ final class NbdClientExports implements NbdNegotiationHandler {
     return opened.name().trimZeroes();
   }
 
-  /// Whether the client is a guest, and was told a size below `sizeBytes`.
-  boolean isOutdated(long sizeBytes) {
-    return reconnectingSizeBytes < sizeBytes;
-  }
-
   private @Nullable NbdGrant findGrant(String volume, @Nullable NbdControlRequest request)
       throws IOException {
     var client = restricted;
@@ -204,18 +213,23 @@ final class NbdClientExports implements NbdNegotiationHandler {
         found == null
             ? VolumeHolder.LOCAL
             : VolumeHolder.sanitize(found.grantee().substring(found.grantee().indexOf(' ') + 1));
-    return found != null && socket.getRemoteAddress() instanceof InetSocketAddress remote
+    return found != null
+            && socket.getRemoteAddress() instanceof InetSocketAddress remote
+            && socket.getLocalAddress() instanceof InetSocketAddress local
         ? new NbdPeer(
             client,
             remote.getAddress().getHostAddress(),
             NbdPeer.Trust.REMOTE,
             null,
+            new TcpEndpoints(
+                local.getAddress().getHostAddress(), local.getPort(), remote.getPort()),
             this::disconnect)
         : new NbdPeer(
             client,
             VolumeHolder.hostName(),
             found == null ? NbdPeer.Trust.OWNER : NbdPeer.Trust.LOCAL_USER,
             isGuest ? peerLifetime() : null,
+            null,
             this::disconnect);
   }
 

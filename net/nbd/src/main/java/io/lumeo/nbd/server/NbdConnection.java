@@ -1,6 +1,5 @@
 package io.lumeo.nbd.server;
 
-import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.SocketAddressFormatter;
 import io.lumeo.nbd.protocol.NbdChannel;
 import java.io.IOException;
@@ -74,12 +73,6 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
   /// The client, once it has selected an export and until the connection ends.
   Optional<NbdServer.ConnectedClient> client() {
     return Optional.ofNullable(client);
-  }
-
-  /// Whether the client reconnects, and has had `export` open since it was smaller.
-  boolean isOutdatedClientOf(NbdExport export) {
-    return client().filter(open -> open.export().name().equals(export.name())).isPresent()
-        && exports.isOutdated(export.device().sizeBytes());
   }
 
   @Override

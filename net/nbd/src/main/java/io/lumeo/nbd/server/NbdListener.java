@@ -62,6 +62,11 @@ final class NbdListener {
         channel.setOption(StandardSocketOptions.SO_REUSEADDR, true);
       }
       channel.bind(address, BACKLOG);
+      if (!unix) {
+        // For resetting half-open connections. It is set after binding, so that a second server
+        // still cannot use this port.
+        channel.setOption(StandardSocketOptions.SO_REUSEPORT, true);
+      }
       boolean isShared = shared && canIdentifyUsers();
       if (address instanceof UnixDomainSocketAddress unixAddress) {
         // Write access to an unshared socket grants access to the disks, so do not rely on the

@@ -23,14 +23,15 @@ final class NbdOptionReplyEncoder {
     reply(option, NbdProtocol.REP_ACK, new byte[0]);
   }
 
-  /// The size in 64 bits, followed by the UUID.
+  /// The size in 64 bits, a byte that is 1 for a freeze, and the UUID.
   void control(NbdControlRequest.ControlReply volume) {
     byte[] uuid = NbdStringCodec.encodeTruncated(volume.uuid());
     reply(
         NbdControlRequest.OPTION,
         NbdControlRequest.OPTION,
-        ByteBuffer.allocate(Long.BYTES + uuid.length)
+        ByteBuffer.allocate(Long.BYTES + 1 + uuid.length)
             .putLong(volume.sizeBytes())
+            .put((byte) (volume.wantsFreeze() ? 1 : 0))
             .put(uuid)
             .array());
   }

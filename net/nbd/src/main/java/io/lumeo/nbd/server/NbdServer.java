@@ -302,17 +302,6 @@ public final class NbdServer implements Closeable {
     return exports;
   }
 
-  /// Implements a refresh. Requests in flight complete first, so none can overwrite what a client
-  /// sends after reconnecting.
-  void disconnectOutdatedClients(NbdExport export) {
-    for (var connection : connections) {
-      if (connection.isOutdatedClientOf(export)) {
-        connection.rejectNewRequests(true);
-        connection.drain(resources.limits().shutdown());
-      }
-    }
-  }
-
   NbdExportCounters counters(String exportName) {
     return counters.computeIfAbsent(exportName, _ -> new NbdExportCounters());
   }

@@ -4,6 +4,7 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
+import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.block.holder.VolumeHolder.Access;
 import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.nbd.NbdExport;
@@ -28,6 +29,7 @@ public final class HolderConnection implements BlockDevice {
   private final BlockDevice device;
   private final VolumeArbiter arbiter;
   private final boolean isSynchronous;
+  private final long negotiatedSizeBytes;
   private final Runnable onClose;
   private final Object admission = new Object();
   private final AtomicLong begun = new AtomicLong();
@@ -53,6 +55,7 @@ public final class HolderConnection implements BlockDevice {
       Runnable onClose) {
     this.export = export;
     this.device = export.device();
+    this.negotiatedSizeBytes = device.sizeBytes();
     this.peer = peer;
     this.isGuest = isGuest;
     this.isShared = name.shared();
@@ -161,6 +164,16 @@ public final class HolderConnection implements BlockDevice {
 
   String holder() {
     return holder;
+  }
+
+  /// Whether its guest is asked to reconnect, and would learn a larger size.
+  boolean shouldReconnect() {
+    return negotiatedSizeBytes < device.sizeBytes()
+        && export
+            .holders()
+            .find(holder)
+            .filter(it -> it.request() == VolumeHolder.HolderRequest.RECONNECT)
+            .isPresent();
   }
 
   synchronized void bind(String id, VolumeHolders current) {

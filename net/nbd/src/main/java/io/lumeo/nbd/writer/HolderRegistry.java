@@ -3,6 +3,8 @@ package io.lumeo.nbd.writer;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TokenBucket;
 import io.lumeo.block.holder.VolumeHolder;
+import io.lumeo.block.holder.VolumeHolder.HolderRequest;
+import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportName;
 import io.lumeo.nbd.NbdHolderStore;
@@ -14,6 +16,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 
 /// Enforces the holders of all volumes of one server. See `docs/design/holders.md`. Thread-safe.
 public final class HolderRegistry implements AutoCloseable {
@@ -28,12 +31,14 @@ public final class HolderRegistry implements AutoCloseable {
   private final CountDownLatch closed = new CountDownLatch(1);
   private final NbdHolderStore store;
   private final Duration grace;
+  private final HalfOpenConnectionResetter resetter;
   private volatile boolean isLoaded;
 
   /// @param grace how long a second writer waits for the first to leave
   public HolderRegistry(NbdHolderStore store, Duration grace) {
     this.store = store;
     this.grace = grace;
+    this.resetter = new HalfOpenConnectionResetter(store, closed);
   }
 
   /// Calls [#sweep] four times a second, until it is closed.
@@ -62,7 +67,15 @@ public final class HolderRegistry implements AutoCloseable {
     try {
       var connection =
           new HolderConnection(
-              export, name, isGuest && !export.readOnly(), peer, arbiter, () -> unretain(uuid));
+              export,
+              name,
+              isGuest && !export.readOnly(),
+              peer,
+              arbiter,
+              () -> {
+                unretain(uuid);
+                resetter.start(uuid, peer.host(), isGuest ? peer.endpoints() : null);
+              });
       arbiter.join(connection);
       return connection;
     } catch (IOException | RuntimeException e) {
@@ -96,18 +109,31 @@ public final class HolderRegistry implements AutoCloseable {
   ///
   /// @throws IOException if the store is unreachable
   public void release(String uuid, String id, NbdPeer peer) throws IOException {
-    try {
-      retain(uuid).release(it -> it.id().equals(id) && peer.owns(it));
-    } finally {
-      unretain(uuid);
-    }
+    apply(uuid, holders -> holders.release(it -> it.id().equals(id) && peer.owns(it)));
   }
 
-  /// Whether a peer has an attachment with this ID.
+  /// Confirms or ends the request to freeze one of a peer's attachments, if it has one.
   ///
   /// @throws IOException if the store is unreachable
-  public boolean isAttached(String uuid, String id, NbdPeer peer) throws IOException {
-    return store.read(uuid).find(id).filter(peer::owns).isPresent();
+  public void answerFreeze(String uuid, String id, NbdPeer peer, boolean isFrozen)
+      throws IOException {
+    apply(
+        uuid,
+        holders ->
+            holders.request(
+                it -> it.id().equals(id) && peer.owns(it) && it.request().wantsFreeze(),
+                isFrozen ? HolderRequest.FROZEN : HolderRequest.NONE));
+  }
+
+  /// The current entry of one of a peer's attachments.
+  ///
+  /// @throws StorageException.NotFound if it has none with this ID
+  public VolumeHolder attachment(String uuid, String id, NbdPeer peer) throws IOException {
+    return store
+        .read(uuid)
+        .find(id)
+        .filter(peer::owns)
+        .orElseThrow(() -> new StorageException.NotFound("the attachment is no longer recorded"));
   }
 
   /// Removes the holders of this host that are gone, and disconnects detached ones. The next call
@@ -134,13 +160,19 @@ public final class HolderRegistry implements AutoCloseable {
 
   private void load() throws IOException {
     for (var volume : store.list().entrySet()) {
-      if (!volume.getValue().select(it -> it.gateway().equals(store.gateway())).isEmpty()) {
-        try {
-          retain(volume.getKey()).release(_ -> false);
-        } finally {
-          unretain(volume.getKey());
-        }
+      var own = volume.getValue().select(it -> it.gateway().equals(store.gateway()));
+      if (!own.isEmpty()) {
+        apply(volume.getKey(), holders -> holders);
       }
+      own.forEach(holder -> resetter.start(volume.getKey(), holder.host(), holder.endpoints()));
+    }
+  }
+
+  private void apply(String uuid, UnaryOperator<VolumeHolders> change) throws IOException {
+    try {
+      retain(uuid).apply(change);
+    } finally {
+      unretain(uuid);
     }
   }
 

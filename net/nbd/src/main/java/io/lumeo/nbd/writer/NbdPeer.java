@@ -1,6 +1,7 @@
 package io.lumeo.nbd.writer;
 
 import io.lumeo.block.holder.HolderLifetime;
+import io.lumeo.block.holder.TcpEndpoints;
 import io.lumeo.block.holder.VolumeHolder;
 import java.util.Optional;
 import java.util.UUID;
@@ -11,12 +12,14 @@ import org.jspecify.annotations.Nullable;
 /// @param client the name in its grant, or [VolumeHolder#LOCAL]
 /// @param host its network address if it is remote, and otherwise this host's name
 /// @param lifetime null unless it is a guest on this host
+/// @param endpoints null unless it is remote
 /// @param disconnect closes the connection without blocking
 public record NbdPeer(
     String client,
     String host,
     Trust trust,
     @Nullable HolderLifetime lifetime,
+    @Nullable TcpEndpoints endpoints,
     Runnable disconnect) {
   /// The way in which a peer has access.
   public enum Trust {
@@ -46,7 +49,9 @@ public record NbdPeer(
         host,
         "",
         gateway,
-        lifetime);
+        lifetime,
+        endpoints,
+        VolumeHolder.HolderRequest.NONE);
   }
 
   /// Replaces what a client must not choose. Only the server's own user and root may name a path,

@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /// Applies the rules of [VolumeHolders] to one server's connections to one volume. A timeout here
@@ -246,9 +247,8 @@ final class VolumeArbiter {
     reload();
     awaitTurn(grace, () -> change.apply(withoutGone(known)));
     if (wanted.mayWrite()) {
-      export
-          .acquireLease(); // fails if a client without an entry, or a clone of the machine, writes
-      // at another gateway
+      // Fails if a client without an entry, or a clone of the machine, writes at another gateway.
+      export.acquireLease();
     }
     update(false, change);
   }
@@ -263,9 +263,10 @@ final class VolumeArbiter {
             .noneMatch(it -> it.holder().equals(old.id()) && !it.peer.name().equals(peer.name()));
   }
 
-  void release(Predicate<VolumeHolder> selected) throws IOException {
+  /// Applies a change to the stored record.
+  void apply(UnaryOperator<VolumeHolders> change) throws IOException {
     reload();
-    update(false, current -> current.release(selected));
+    update(false, change::apply);
   }
 
   /// A guest keeps its entry unless it has disconnected on purpose.
@@ -285,7 +286,7 @@ final class VolumeArbiter {
   /// machine would keep the volume open.
   void sweep() {
     connections.stream()
-        .filter(HolderConnection::isDetached)
+        .filter(it -> it.isDetached() || it.shouldReconnect())
         .forEach(it -> it.peer.disconnect().run());
     if (known.entries().stream().anyMatch(this::isGone)) {
       tryUpdate(current -> current);

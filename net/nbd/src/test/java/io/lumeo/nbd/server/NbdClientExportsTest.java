@@ -27,28 +27,6 @@ class NbdClientExportsTest {
   @TempDir Path directory;
 
   @Test
-  void refreshDisconnectsOnlyReconnectingClientsWithAnOutdatedSize() throws IOException {
-    var disk = new MemoryDevice(4096);
-    var exports = TestExports.of("disk", disk).with("other", new MemoryDevice(4096));
-    var socket = UnixDomainSocketAddress.of(directory.resolve("nbd.sock"));
-    try (var _ = NbdServer.builder(exports).listenShared(socket).start();
-        var outdated = NbdClient.connect(socket, "reconnect/disk");
-        var plain = NbdClient.connect(socket, "disk");
-        var other = NbdClient.connect(socket, "reconnect/other")) {
-      outdated.flush(); // the server has finished the handshake
-      disk.extend(8192);
-      try (var current = NbdClient.connect(socket, "reconnect/disk");
-          var refresh = NbdClient.connect(socket, "refresh/disk")) {
-        assertThat(refresh.sizeBytes()).isEqualTo(8192);
-        assertThatThrownBy(outdated::flush).isInstanceOf(IOException.class);
-        for (var connected : List.of(plain, other, current)) {
-          connected.flush();
-        }
-      }
-    }
-  }
-
-  @Test
   void trimZeroesOnlyWithThePrefix() throws IOException {
     var disk = new MemoryDevice(4096);
     disk.write(0, MemorySegment.ofArray(new byte[] {1, 1, 1}));
@@ -85,13 +63,8 @@ class NbdClientExportsTest {
       assertThat(exports.list()).isEmpty();
       for (var name :
           List.of(
-              "disk",
-              "reconnect/disk",
-              "refresh/disk",
-              "trim-zeroes/disk",
-              "generation/0/disk",
-              "missing",
-              "")) {
+              "disk", "reconnect/disk", "trim-zeroes/disk", "generation/0/disk", "missing", "")) {
+
         assertThatThrownBy(() -> exports.open(name)).isInstanceOf(StorageException.Denied.class);
         assertThatThrownBy(() -> exports.open("identify/" + name))
             .isInstanceOf(StorageException.NotFound.class)

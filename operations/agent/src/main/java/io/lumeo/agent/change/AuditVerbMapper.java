@@ -65,6 +65,9 @@ final class AuditVerbMapper {
           switch (c.action()) {
             case DETACH -> verb("volume.detach", c.volume());
             case UNBLOCK -> verb("volume.unblock", c.volume());
+            case FREEZE -> verb("volume.freeze", c.volume());
+            case RECONNECT -> verb("volume.reconnect", c.volume());
+            case RESUME -> verb("volume.resume", c.volume());
             case PUBLISH -> verb("volume.attach", c.volume());
           };
       case Change.ClearErrors c -> verb("pool.clear-errors", c.pool());

@@ -6,14 +6,14 @@ import io.lumeo.agent.process.SystemdNotifier;
 import io.lumeo.block.StorageException;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.helper.RootHelperServer;
-import io.lumeo.host.AttachmentController;
-import io.lumeo.host.AttachmentHelperServer;
-import io.lumeo.host.AttachmentRecoveryJob;
+import io.lumeo.host.HostDaemon;
 import io.lumeo.service.config.ConfigurationFile;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /// Runs the agent or the root helper in this process until it is stopped.
@@ -49,18 +49,27 @@ public record DaemonRunnerService(LocalServiceContext context) {
       throws IOException, InterruptedException {
     var allowed = new HashSet<>(users);
     allowed.add("root");
-    try (var _ = RootHelperServer.start(socket, LocalCommandRunner.direct(), allowed);
-        var _ =
-            AttachmentHelperServer.start(
-                AttachmentHelperServer.socketBeside(socket),
-                AttachmentController.forThisProcess(),
-                allowed);
-        var _ = AttachmentRecoveryJob.start()) {
+    try (var _ = RootHelperServer.start(socket, LocalCommandRunner.direct(), allowed)) {
+      var daemon = HostDaemon.create(this::awaitStop);
       started.run();
       context.requester().stop().arm();
       reportListening(socket);
-      context.requester().stop().await();
+      daemon.runAsHelper(allowed);
     }
+  }
+
+  /// Supervises this host's attachments while there are any, unless the root helper does.
+  ///
+  /// @throws IOException if the caller is not root
+  /// @throws InterruptedException if the thread is interrupted
+  public void runHelperOnDemand() throws IOException, InterruptedException {
+    context.requester().stop().arm();
+    HostDaemon.create(this::awaitStop).runOnDemand();
+  }
+
+  private boolean awaitStop(Duration timeout) {
+    LockSupport.parkNanos(timeout.toNanos());
+    return context.requester().stop().isRequested() || Thread.currentThread().isInterrupted();
   }
 
   /// Tells systemd, if it has started this process, that dependent units may start.

@@ -242,8 +242,8 @@ public record AttachmentService(
             ? fileSystem.problem()
             : DEVICES
                 .problem(status.attachment())
-                .orElseGet(() ->
-                    status.attachment().source().isDetached() ? DeviceAttacher.DETACHED : null);
+                .orElseGet(
+                    () -> DEVICES.isDetached(status.attachment()) ? DeviceAttacher.DETACHED : null);
     var usage = fileSystem != null && problem == null ? usage(target) : null;
     return Optional.of(
         new MountStatus(
@@ -296,7 +296,7 @@ public record AttachmentService(
 
   private static void changeReadOnlyView(String uuid, String option) throws IOException {
     var device = DEVICES.device(uuid);
-    var view = device.isPresent() ? DeviceAttacher.readOnlyView(device.get()) : device;
+    var view = device.isPresent() ? DEVICES.readOnlyView(device.get()) : device;
     if (view.isPresent()) {
       DEVICES.tools().runChecked("mount", List.of("losetup", option, view.get().toString()));
     }
@@ -414,7 +414,7 @@ public record AttachmentService(
                     || DeviceNumber.at(path)
                         .equals(
                             DeviceNumber.at(
-                                DeviceAttacher.readOnlyView(device.get()).orElse(device.get())))));
+                                DEVICES.readOnlyView(device.get()).orElse(device.get())))));
     return matches ? mount : Optional.empty();
   }
 

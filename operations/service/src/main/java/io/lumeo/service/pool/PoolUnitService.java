@@ -47,8 +47,7 @@ public final class PoolUnitService {
   /// An installed service.
   ///
   /// @param user the owner of the pool's directory, who runs the server
-  /// @param managesFileSystems whether the server can freeze, grow and trim mounted file systems
-  public record InstalledUnit(String name, String user, boolean managesFileSystems) {}
+  public record InstalledUnit(String name, String user) {}
 
   PoolUnitService(Path unitDirectory, CommandRunner commands) {
     this.unitDirectory = unitDirectory;
@@ -86,11 +85,7 @@ public final class PoolUnitService {
     }
     var pool = directory.toRealPath();
     var user = Files.getOwner(pool).getName();
-    var unit =
-        new InstalledUnit(
-            StorageUnits.ofPool(pool),
-            user,
-            user.equals(ROOT) || run("systemctl", "cat", StorageUnits.HELPER).succeeded());
+    var unit = new InstalledUnit(StorageUnits.ofPool(pool), user);
     requireNoOtherServer(pool, unit.name());
 
     var file = unitDirectory.resolve(unit.name());

@@ -2,29 +2,28 @@ package io.lumeo.service.vm;
 
 import io.lumeo.agent.libvirt.DomainDisk;
 import io.lumeo.agent.libvirt.LibvirtDomain;
+import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.nbd.NbdControlRequest;
+import io.lumeo.host.HolderRequestSender;
 import io.lumeo.nbd.NbdExportName;
-import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.SizeChange;
 import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.volume.ResizeSpec;
 import io.lumeo.service.volume.VolumeService;
+import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.Change;
 import java.io.IOException;
-import java.net.URI;
-import java.net.UnixDomainSocketAddress;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// Grows the disks of running libvirt domains.
@@ -34,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 /// succeeds and tells the guest.
 public record GuestDiskService(LocalServiceContext context) {
   /// Without `reconnect`, QEMU's first requests fail while it connects in the background.
-  private static final int RESIZE_ATTEMPTS = 20;
+  private static final Duration RECONNECT_TIMEOUT = Duration.ofSeconds(30);
 
   /// Grows a volume, and the disk that a domain has on it. The file system is left to the guest.
   ///
@@ -60,7 +59,7 @@ public record GuestDiskService(LocalServiceContext context) {
     var volume = context.read(address.system(), (_, names) -> names.volume(address.path()));
     var bytes = HumanFormat.flooredBytes(volume.sizeBytes());
     try {
-      resize(domain, disk, volume);
+      resize(context.open(address.system()).host().system(), domain, disk, volume);
     } catch (StorageSystemException | IOException e) {
       throw new StorageSystemException.PartiallyApplied(
           "volume '%s' has %s, but domain %s does not know yet: %s; repeat the command without a size"
@@ -87,32 +86,17 @@ public record GuestDiskService(LocalServiceContext context) {
               .formatted(domain.name(), disks.size(), volume.name()));
     }
     var disk = disks.getFirst();
-    if (disk.protocol().equals("nbd")
-        && (serverSocket(disk, volume).isEmpty()
-            || !disk.source().startsWith(NbdExportName.RECONNECT))) {
+    if (disk.protocol().equals("nbd") && !disk.source().startsWith(NbdExportName.RECONNECT)) {
       throw new StorageSystemException.Unsupported(
-          ("disk %s of domain %s cannot grow while it runs; define it on a Unix socket or a pool, with the"
-                  + " name '%s%s'")
+          "disk %s of domain %s cannot grow while it runs; define it with the name '%s%s'"
               .formatted(disk.target(), domain.name(), NbdExportName.RECONNECT, volume.name()));
     }
     return disk;
   }
 
-  /// The local socket of the server that a disk is connected to. That of a remote guest's gateway
-  /// is unknown.
-  private static Optional<String> serverSocket(DomainDisk disk, Volume volume) {
-    if (!disk.socket().isEmpty()) {
-      return Optional.of(disk.socket());
-    }
-    return Optional.ofNullable(volume.attributes().address())
-        .filter(address ->
-            address.startsWith("nbd+unix:")
-                && volume.holders().stream().allMatch(it -> it.gateway().isEmpty()))
-        .map(address -> URI.create(address).getQuery().substring("socket=".length()));
-  }
-
-  private static void resize(LibvirtDomain domain, DomainDisk disk, Volume volume)
-      throws StorageSystemException, IOException {
+  private static void resize(
+      StorageSystem system, LibvirtDomain domain, DomainDisk disk, Volume volume)
+      throws StorageSystemException {
     var state = domain.state();
     if (state == LibvirtDomain.State.SHUT_OFF) {
       return; // it reads the size when it starts
@@ -120,12 +104,12 @@ public record GuestDiskService(LocalServiceContext context) {
     if (!disk.protocol().equals("nbd")) {
       blockResize(domain, disk, volume);
     } else if (disk.reconnects() || state == LibvirtDomain.State.PAUSED) {
-      reconnectAndResize(domain, disk, volume);
+      reconnectAndResize(system, domain, disk, volume);
     } else {
       // The guest's requests would fail while QEMU has no connection.
       domain.virsh("suspend");
       try {
-        reconnectAndResize(domain, disk, volume);
+        reconnectAndResize(system, domain, disk, volume);
       } finally {
         try (var _ = DeferredInterrupt.begin()) {
           domain.virsh("resume");
@@ -134,50 +118,41 @@ public record GuestDiskService(LocalServiceContext context) {
     }
   }
 
-  /// The connection stays open meanwhile, so that a gateway keeps the volume's lease.
-  private static void reconnectAndResize(LibvirtDomain domain, DomainDisk disk, Volume volume)
-      throws StorageSystemException, IOException {
-    var socket = UnixDomainSocketAddress.of(serverSocket(disk, volume).orElseThrow());
-    try (var _ = refresh(socket, volume.name(), volume.sizeBytes())) {
-      for (int attempt = 1; ; attempt++) {
-        try {
-          blockResize(domain, disk, volume);
-          return;
-        } catch (StorageSystemException.CommandFailed failure) {
-          if (attempt == RESIZE_ATTEMPTS) {
-            throw failure;
-          }
-          // QEMU notices a closed connection only with a request, and an idle guest sends none.
-          domain.virsh(
-              "qemu-monitor-command",
-              "--hmp",
-              "qemu-io -d %s \"read 0 512\"".formatted(disk.device()));
-        }
-      }
+  /// A guest without an entry has no connection either, since an upgrade from 0.2.0.
+  private static void reconnectAndResize(
+      StorageSystem system, LibvirtDomain domain, DomainDisk disk, Volume volume)
+      throws StorageSystemException {
+    var guest = HolderRequestSender.toWriter(system, volume, VolumeHolder.Kind.GUEST);
+    if (guest.isEmpty()) {
+      awaitResize(domain, disk, volume);
+      return;
+    }
+    guest.get().send(Change.HolderAction.RECONNECT);
+    try {
+      awaitResize(domain, disk, volume);
+    } finally {
+      guest.get().send(Change.HolderAction.RESUME);
     }
   }
 
-  /// Disconnects the clients that know a smaller size. A gateway learns the new size only from a
-  /// lease renewal, and would disconnect no client before.
-  static NbdClient refresh(UnixDomainSocketAddress socket, String export, long sizeBytes)
-      throws StorageSystemException, IOException {
-    var retries = new RetryWindow(Duration.ofSeconds(30), Duration.ofMillis(200));
-    do {
-      try (var probe =
-          NbdClient.connect(socket, NbdExportName.SHARED + NbdExportName.RECONNECT + export)) {
-        if (probe.sizeBytes() >= sizeBytes) {
-          var _ =
-              NbdClient.control(
-                  socket,
-                  new NbdControlRequest(NbdControlRequest.Operation.REFRESH, export, null),
-                  null,
-                  null);
-          return NbdClient.connect(socket, NbdExportName.SHARED + NbdExportName.RECONNECT + export);
+  private static void awaitResize(LibvirtDomain domain, DomainDisk disk, Volume volume)
+      throws StorageSystemException {
+    var retries = new RetryWindow(RECONNECT_TIMEOUT, Duration.ofMillis(100));
+    while (true) {
+      try {
+        blockResize(domain, disk, volume);
+        return;
+      } catch (StorageSystemException.CommandFailed failure) {
+        if (!retries.awaitNextAttempt()) {
+          throw failure;
         }
+        // QEMU notices a closed connection only with a request, and an idle guest sends none.
+        domain.virsh(
+            "qemu-monitor-command",
+            "--hmp",
+            "qemu-io -d %s \"read 0 512\"".formatted(disk.device()));
       }
-    } while (retries.awaitNextAttempt());
-    throw new StorageSystemException.Unreachable(
-        "the server at %s still reports the old size".formatted(socket.getPath()));
+    }
   }
 
   private static void blockResize(LibvirtDomain domain, DomainDisk disk, Volume volume)

@@ -326,7 +326,13 @@ public sealed interface Change {
     /// Lets the machines of detached guests use the volume again.
     UNBLOCK,
     /// Reserves a cluster's volume for a Kubernetes node.
-    PUBLISH
+    PUBLISH,
+    /// Asks the hosts of attachments to freeze their file systems.
+    FREEZE,
+    /// Makes guests reconnect if they know a smaller size.
+    RECONNECT,
+    /// Withdraws [#FREEZE] or [#RECONNECT].
+    RESUME
   }
 
   /// Declares the present content of a volume's [damaged

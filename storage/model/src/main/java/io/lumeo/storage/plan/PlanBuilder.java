@@ -2,6 +2,7 @@ package io.lumeo.storage.plan;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.VolumeHolder;
+import io.lumeo.block.holder.VolumeHolder.HolderRequest;
 import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.common.text.UnitFormat;
@@ -295,6 +296,18 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
                   "let %s use '%s' again".formatted(names, name),
                   before.release(
                       it -> selected.contains(it) && it.access() == VolumeHolder.Access.BLOCKED));
+          case FREEZE ->
+              new HolderUpdate(
+                  "freeze '%s' at %s".formatted(name, names),
+                  before.request(selected::contains, HolderRequest.FREEZE));
+          case RECONNECT ->
+              new HolderUpdate(
+                  "reconnect %s to '%s'".formatted(names, name),
+                  before.request(selected::contains, HolderRequest.RECONNECT));
+          case RESUME ->
+              new HolderUpdate(
+                  "resume '%s' at %s".formatted(name, names),
+                  before.request(selected::contains, HolderRequest.NONE));
           case PUBLISH -> publish(name, before, String.join("", change.targets()));
         };
     if (update.next.equals(before)) {

@@ -1,0 +1,240 @@
+package io.lumeo.host;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.common.RetryWindow;
+import io.lumeo.nbd.NbdControlRequest;
+import io.lumeo.nbd.NbdControlRequest.Operation;
+import java.io.Closeable;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+
+/// The periodic checks of the [HostDaemon]. They work from the records and the kernel's state, so a
+/// new supervisor continues where a killed one has stopped.
+///
+/// Each check of each attachment is a task of its own, because any server may hang. Only one thread
+/// may call [#tick].
+final class AttachmentSupervisor {
+  /// The time between two calls of [#tick].
+  static final Duration INTERVAL = Duration.ofMillis(500);
+
+  private static final System.Logger LOG = System.getLogger(AttachmentSupervisor.class.getName());
+  private static final int SHORT_PERIOD_TICKS = 4;
+  private static final int LONG_PERIOD_TICKS = 10;
+  private static final long RELEASE_TICKS = Duration.ofHours(1).dividedBy(INTERVAL);
+
+  /// Ends before the limit of any freeze, so that the server hears of the thaw first.
+  private static final Duration FREEZE_TIMEOUT = Duration.ofSeconds(45);
+
+  private interface Check {
+    void run() throws IOException;
+  }
+
+  /// The progress of one attachment's checks, by their names.
+  private static final class CheckState {
+    final Set<String> running = ConcurrentHashMap.newKeySet();
+    final Map<String, String> lastFailures = new ConcurrentHashMap<>();
+    long ticks;
+    volatile long grownToBytes;
+  }
+
+  private final DeviceAttacher devices;
+  private final AttachmentController controller;
+  private final Executor executor;
+  private final Map<Attachment, CheckState> states = new HashMap<>();
+  private final Map<Attachment, CheckState> unreleasedStates = new HashMap<>();
+
+  AttachmentSupervisor(DeviceAttacher devices, AttachmentController controller, Executor executor) {
+    this.devices = devices;
+    this.controller = controller;
+    this.executor = executor;
+  }
+
+  /// Starts the checks that are due, and returns whether there is anything to supervise.
+  boolean tick() throws IOException {
+    var own = devices.supervisedHere();
+    track(states, devices.records(own));
+    track(unreleasedStates, devices.unreleased(own));
+    var attached = devices.devicesOf(states.keySet());
+    var directories = new HashSet<Optional<String>>();
+    states.forEach((attachment, state) -> {
+      var device = attached.get(attachment);
+      if (device == null) {
+        start(attachment, state, 1, "remove", () -> devices.removeIfIncomplete(attachment.id()));
+      } else if (!devices.isAborted(attachment)) {
+        checkAttached(attachment, state, device);
+        // Its server may have restarted in another unit.
+        if (directories.add(Optional.ofNullable(attachment.directory()))) {
+          start(
+              attachment,
+              state,
+              LONG_PERIOD_TICKS,
+              "order the shutdown of",
+              () -> devices.services.registerForShutdown(attachment));
+        }
+      }
+    });
+    unreleasedStates.forEach((attachment, state) ->
+        start(
+            attachment,
+            state,
+            LONG_PERIOD_TICKS,
+            "release",
+            state.ticks < RELEASE_TICKS
+                ? () -> devices.releaseAtServer(attachment)
+                : () -> devices.forgetUnreleased(attachment)));
+    return !states.isEmpty() || !unreleasedStates.isEmpty();
+  }
+
+  private static void track(Map<Attachment, CheckState> known, List<Attachment> current) {
+    known.keySet().retainAll(Set.copyOf(current));
+    known.values().forEach(state -> state.ticks++);
+    current.forEach(attachment -> known.computeIfAbsent(attachment, _ -> new CheckState()));
+  }
+
+  private void checkAttached(Attachment attachment, CheckState state, Path device) {
+    var source = attachment.source();
+    start(attachment, state, SHORT_PERIOD_TICKS, "resume", () -> devices.recover(attachment));
+    start(
+        attachment,
+        state,
+        SHORT_PERIOD_TICKS,
+        "thaw",
+        () -> new LocalAttachmentController(devices).thawIfAbandoned(attachment.id(), device));
+    if (attachment.isRemote()) {
+      start(
+          attachment,
+          state,
+          LONG_PERIOD_TICKS,
+          "shorten the keepalive time of",
+          devices.proxy(devices.directory(attachment.id()))::shortenKeepalive);
+      start(
+          attachment,
+          state,
+          LONG_PERIOD_TICKS,
+          "follow",
+          () -> followRemote(attachment, state, device));
+    } else if (source.hasHolder()) {
+      start(attachment, state, SHORT_PERIOD_TICKS, "follow", () -> followGateway(attachment));
+    } else if (source.claim() != null) {
+      start(attachment, state, LONG_PERIOD_TICKS, "announce", () -> announce(source, device));
+    }
+  }
+
+  /// Starts a check if it is due and not running. A repeated failure is logged once.
+  private void start(
+      Attachment attachment, CheckState state, int periodTicks, String verb, Check check) {
+    if (state.ticks % periodTicks != 0 || !state.running.add(verb)) {
+      return;
+    }
+    executor.execute(() -> {
+      try {
+        check.run();
+        state.lastFailures.remove(verb);
+      } catch (IOException | RuntimeException e) {
+        if (!e.toString().equals(state.lastFailures.put(verb, e.toString()))) {
+          LOG.log(
+              Level.WARNING,
+              "cannot {0} the attachment of {1}: {2}",
+              verb,
+              attachment.displayName(),
+              e.getMessage());
+        }
+      } finally {
+        state.running.remove(verb);
+      }
+    });
+  }
+
+  /// Makes an idle mount by 0.2.0 reconnect, because a new server records it only then.
+  private void announce(VolumeSource source, Path device) throws IOException {
+    if (source.serverProblem().isEmpty()) {
+      var _ = devices.kernel.completesRead(device);
+    }
+  }
+
+  /// The snapshots of a local pool are taken on this host, and need no request.
+  private void followGateway(Attachment attachment) throws IOException {
+    if (Optional.ofNullable(attachment.directory())
+            .map(Path::of)
+            .flatMap(GatewayDirectory::at)
+            .isPresent()
+        && devices.services.request(attachment, Operation.IDENTIFY).wantsFreeze()) {
+      freezeOnRequest(attachment);
+    }
+  }
+
+  private void followRemote(Attachment attachment, CheckState state, Path device)
+      throws IOException {
+    NbdControlRequest.ControlReply volume;
+    try {
+      volume = devices.services.request(attachment, Operation.IDENTIFY);
+    } catch (StorageException.NotFound e) {
+      // The proxy would wait ten minutes to reconnect. It may have older credentials that still
+      // work.
+      if (!devices.kernel.completesRead(device)) {
+        LOG.log(
+            Level.ERROR, "failing all I/O of {0}: its grant was revoked", attachment.displayName());
+        devices.abortIfCurrent(attachment);
+      }
+      throw e;
+    }
+    if (volume.wantsFreeze()) {
+      freezeOnRequest(attachment);
+    }
+    long sizeBytes = volume.sizeBytes();
+    if (sizeBytes
+        > Math.max(
+            state.grownToBytes, Objects.requireNonNull(attachment.source().remote()).sizeBytes())) {
+      try (var _ = devices.lockSequence(attachment.id())) {
+        controller.grow(attachment.id(), sizeBytes, false);
+        state.grownToBytes =
+            sizeBytes; // a file system that cannot grow now does so at its next mount
+        controller.grow(
+            attachment.id(), sizeBytes, attachment.purpose() == Attachment.Purpose.MOUNT);
+      }
+    }
+  }
+
+  /// Keeps the file system frozen until another host has its snapshot.
+  private void freezeOnRequest(Attachment attachment) throws IOException {
+    var server = devices.services;
+    if (!server.request(attachment, Operation.CHECK).wantsFreeze()) {
+      return; // a gateway's copy of the record was old
+    }
+    Closeable withdrawal = () -> server.request(attachment, Operation.THAWED);
+    Closeable frozen;
+    try {
+      frozen = controller.freeze(attachment.id());
+    } catch (IOException e) {
+      try (withdrawal) {
+        throw e;
+      }
+    }
+    try (frozen) {
+      var retries = new RetryWindow(FREEZE_TIMEOUT, Duration.ofMillis(100));
+      try {
+        while (server.request(attachment, Operation.FROZEN).wantsFreeze()) {
+          if (!retries.awaitNextAttempt()) {
+            throw new StorageException.Failed(
+                "the snapshot for which it was frozen has not completed");
+          }
+        }
+      } catch (IOException e) {
+        try (withdrawal) {
+          throw e;
+        }
+      }
+    }
+  }
+}

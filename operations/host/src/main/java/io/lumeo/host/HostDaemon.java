@@ -1,0 +1,157 @@
+package io.lumeo.host;
+
+import io.lumeo.common.DeferredInterrupt;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// The root process that supervises this host's attachments, and acts on them for their
+/// unprivileged owners. It is not in the I/O path, so it can be killed at any time. See
+/// `docs/design/attachments.md`.
+///
+/// A lock admits one daemon for each set of namespaces. That is the root helper while it runs, and
+/// otherwise a process that attaching starts on demand.
+public final class HostDaemon {
+  /// The directory of the daemons' locks, sockets and logs.
+  static final Path DIRECTORY = Path.of("/run/lumeo-host");
+
+  static final String SOCKET_SUFFIX = ".sock";
+
+  private static final System.Logger LOG = System.getLogger(HostDaemon.class.getName());
+  private static final int IDLE_TICKS = 20;
+
+  /// The passing of time.
+  @FunctionalInterface
+  public interface StopCondition {
+    /// Waits for at most `timeout`, and returns whether the daemon must stop.
+    boolean await(Duration timeout);
+  }
+
+  /// @param lock held by the daemon in charge
+  /// @param helperLock held by the root helper, which has precedence
+  record DaemonFiles(Path lock, Path helperLock, Path socket, Path log) {
+    static DaemonFiles create(Path directory, String namespace) throws IOException {
+      Files.setPosixFilePermissions(
+          Files.createDirectories(directory), PosixFilePermissions.fromString("rwxr-xr-x"));
+      return new DaemonFiles(
+          directory.resolve(namespace + ".lock"),
+          directory.resolve(namespace + ".helper"),
+          directory.resolve(namespace + SOCKET_SUFFIX),
+          directory.resolve(namespace + ".log"));
+    }
+  }
+
+  private final DeviceAttacher devices;
+  private final AttachmentController controller;
+  private final DaemonFiles files;
+  private final StopCondition stop;
+
+  HostDaemon(
+      DeviceAttacher devices, AttachmentController controller, Path directory, StopCondition stop)
+      throws IOException {
+    this.devices = devices;
+    this.controller = controller;
+    this.files = DaemonFiles.create(directory, devices.services.namespace());
+    this.stop = stop;
+  }
+
+  /// Creates the daemon of this host.
+  ///
+  /// @throws IOException if the caller is not root
+  public static HostDaemon create(StopCondition stop) throws IOException {
+    VolumeMounter.requireRoot();
+    return new HostDaemon(DeviceAttacher.SYSTEM, LocalAttachmentController.SYSTEM, DIRECTORY, stop);
+  }
+
+  /// Runs as the root helper until it is stopped, and then leaves any attachments to a daemon on
+  /// demand.
+  ///
+  /// @param administrators the users who may act on the attachments without an owner
+  /// @throws IOException if its files cannot be created
+  /// @throws InterruptedException if the thread is interrupted
+  public void runAsHelper(Set<String> administrators) throws IOException, InterruptedException {
+    try (var helperLock = awaitLock(files.helperLock());
+        var lock = helperLock == null ? null : awaitLock(files.lock())) {
+      if (lock != null) {
+        supervise(administrators, false);
+      }
+    }
+    if (hasWork()) {
+      devices.services.startDaemon();
+    }
+  }
+
+  /// Runs until it is stopped, another daemon is in charge, or nothing has been attached for ten
+  /// seconds.
+  ///
+  /// @throws IOException if its files cannot be created
+  /// @throws InterruptedException if the thread is interrupted
+  public void runOnDemand() throws IOException, InterruptedException {
+    do {
+      try (var lock = LockFile.tryAcquire(files.lock()).orElse(null)) {
+        if (lock != null) {
+          supervise(Set.of(), true);
+        }
+      }
+      // A command that has seen the lock relies on this process, so look again after unlocking.
+    } while (hasWork()
+        && !LockFile.isHeld(files.lock())
+        && !LockFile.isHeld(files.helperLock())
+        && !stop.await(AttachmentSupervisor.INTERVAL));
+  }
+
+  private void supervise(Set<String> administrators, boolean isOnDemand)
+      throws IOException, InterruptedException {
+    var threads =
+        Executors.newCachedThreadPool(
+            Thread.ofPlatform().daemon().name("attachment-check").factory());
+    var supervisor = new AttachmentSupervisor(devices, controller, threads);
+    try (var _ =
+        AttachmentHelperServer.start(
+            files.socket(),
+            controller,
+            devices.supervisedHere().or(Attachment::isDirect),
+            administrators)) {
+      int idleTicks = 0;
+      do {
+        idleTicks = tick(supervisor) ? 0 : idleTicks + 1;
+      } while (!(isOnDemand && (idleTicks > IDLE_TICKS || LockFile.isHeld(files.helperLock())))
+          && !stop.await(AttachmentSupervisor.INTERVAL));
+    } finally {
+      threads.shutdown();
+      try (var _ = DeferredInterrupt.begin()) {
+        // The next daemon repeats what takes longer.
+        var _ = threads.awaitTermination(5, TimeUnit.SECONDS);
+      }
+    }
+  }
+
+  private static boolean tick(AttachmentSupervisor supervisor) {
+    try {
+      return supervisor.tick();
+    } catch (IOException e) {
+      LOG.log(System.Logger.Level.WARNING, "cannot list the attachments: {0}", e.getMessage());
+      return true;
+    }
+  }
+
+  private boolean hasWork() throws IOException {
+    var own = devices.supervisedHere();
+    return !devices.records(own).isEmpty() || !devices.unreleased(own).isEmpty();
+  }
+
+  /// Null if the daemon is stopped first.
+  private @Nullable LockFile awaitLock(Path file) throws IOException {
+    var lock = LockFile.tryAcquire(file);
+    while (lock.isEmpty() && !stop.await(AttachmentSupervisor.INTERVAL)) {
+      lock = LockFile.tryAcquire(file);
+    }
+    return lock.orElse(null);
+  }
+}

@@ -1,0 +1,132 @@
+package io.lumeo.host;
+
+import io.lumeo.block.TrustedDirectory;
+import io.lumeo.filesystem.ExternalToolRunner;
+import io.lumeo.nbd.NbdControlRequest;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.StringJoiner;
+
+/// The [HostServices] of this host.
+final class LinuxHostServices implements HostServices {
+  private static final System.Logger LOG = System.getLogger(LinuxHostServices.class.getName());
+
+  /// Less than an idle daemon runs. A second daemon would exit at once.
+  private static final Duration START_INTERVAL = Duration.ofSeconds(5);
+
+  private final ExternalToolRunner tools = new ExternalToolRunner();
+  private long nextStartNanos = System.nanoTime(); // guarded by this
+
+  @Override
+  public VolumeProxy proxy(Path directory) {
+    return new QemuProxy(directory, tools);
+  }
+
+  /// Root may let any user serve its directory.
+  @Override
+  public void acquire(Attachment attachment, Path record) throws IOException {
+    attachment
+        .source()
+        .acquire(record, "root".equals(attachment.owner()) ? null : attachment.owner());
+  }
+
+  @Override
+  public NbdControlRequest.ControlReply request(
+      Attachment attachment, NbdControlRequest.Operation operation) throws IOException {
+    return attachment.source().request(operation);
+  }
+
+  @Override
+  public void registerForShutdown(Attachment attachment) throws IOException {
+    ShutdownUnmounter.register(attachment);
+  }
+
+  @Override
+  public String namespace() throws IOException {
+    return namespaceOf("self");
+  }
+
+  /// Does nothing unless `bin/lumeo` has started this process as root.
+  @Override
+  public synchronized void startDaemon() {
+    var launcher = System.getProperty("lumeo.command");
+    if (launcher == null
+        || !TrustedDirectory.callerIsRoot()
+        || System.nanoTime() - nextStartNanos < 0) {
+      return;
+    }
+    try {
+      var files = HostDaemon.DaemonFiles.create(HostDaemon.DIRECTORY, namespace());
+      if (!LockFile.isHeld(files.lock()) && !LockFile.isHeld(files.helperLock())) {
+        nextStartNanos = System.nanoTime() + START_INTERVAL.toNanos();
+        launch(
+            launcher.contains("/") ? Path.of(launcher).toAbsolutePath().toString() : launcher,
+            files.log());
+      }
+    } catch (IOException e) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "cannot start the daemon that supervises attached volumes: {0}; run ''lumeo helper --on-demand''",
+          e.getMessage());
+    }
+  }
+
+  /// A service is restarted if it is killed, but runs in the namespaces of process 1. Its name is
+  /// unique, because the last daemon may still be exiting.
+  private void launch(String launcher, Path log) throws IOException {
+    var command = new ArrayList<String>();
+    if (ExternalToolRunner.hasSystemd() && isInHostNamespace()) {
+      command.addAll(
+          List.of(
+              "systemd-run",
+              "--quiet",
+              "--collect",
+              "--no-block",
+              "--unit=lumeo-helper-" + Long.toHexString(System.nanoTime()),
+              "--description=Lumeo: supervisor of attached volumes",
+              "--property=DefaultDependencies=no",
+              "--property=IgnoreOnIsolate=yes",
+              "--property=Restart=on-failure",
+              "--property=RestartSec=1",
+              "--property=OOMScoreAdjust=-900"));
+    } else {
+      command.addAll(ExternalToolRunner.ownScope("supervisor of attached volumes"));
+      command.addAll(
+          List.of(
+              "setsid", "-f", "sh", "-c", "umask 077; exec \"$@\" >>\"$0\" 2>&1", log.toString()));
+    }
+    command.addAll(
+        List.of(
+            "env",
+            "-C",
+            "/",
+            "LUMEO_SUPERVISED=1",
+            "JAVA_HOME=" + System.getProperty("java.home"),
+            launcher,
+            "helper",
+            "--on-demand"));
+    tools.runChecked("util-linux", command);
+  }
+
+  private boolean isInHostNamespace() throws IOException {
+    try {
+      return namespaceOf("1").equals(namespace());
+    } catch (AccessDeniedException _) {
+      return true; // this is a service whose restrictions the daemon must not inherit
+    }
+  }
+
+  private static String namespaceOf(String process) throws IOException {
+    var inodes = new StringJoiner("-");
+    for (var type : List.of("mnt", "net")) {
+      var file = Path.of("/proc", process, "ns", type);
+      inodes.add(Files.notExists(file) ? "0" : Files.getAttribute(file, "unix:ino").toString());
+    }
+    return inodes.toString();
+  }
+}
