@@ -12,43 +12,13 @@ import java.util.concurrent.TimeUnit;
 
 /// Keeps a file system of this host frozen until [#thaw]. Not thread-safe.
 ///
-/// A process in a session and control group of its own freezes it, waits for the end of its input
-/// or a timeout, and thaws it. Writers therefore resume even if this process is killed or hangs. If
+/// A [FileSystemFreeze] in a control group of its own freezes it, waits for the end of its input or
+/// a timeout, and thaws it. Writers therefore resume even if this process is killed or hangs. If
 /// that process is killed too, it leaves a mark in the lock file, and [#thawIfAbandoned] or the
 /// next freeze thaws.
 public final class FrozenFileSystem {
-  /// Enters the mount, and takes the lock file `$3` within `$4` seconds. The working directory
-  /// prevents an unmount, which would leave no way to thaw. The mark stays unless the file system
-  /// is known to be thawed.
-  private static final String PROLOGUE =
-      MountSandbox.ENTER_SCRIPT
-          + """
-          trap '' HUP INT TERM PIPE
-          thaw() {
-            said=$(LC_ALL=C fsfreeze -u . 2>&1)
-            case $?:$said in 0:*) : >"$1" ;; *argument) : >"$1"; false ;; *) false ;; esac
-          }
-          exec 9>>"$3"
-          flock -w "$4" 9 || { echo "another snapshot keeps it frozen"; exit 1; }
-          [ ! -s "$3" ] || thaw "$3" || [ ! -s "$3" ] || { echo "$said"; exit 1; }
-          """;
-
-  /// Flushing first keeps the freeze short, and avoids it if the caller has given up meanwhile. A
-  /// file system that someone else has frozen, such as a hook, is left frozen.
-  private static final String SCRIPT =
-      PROLOGUE
-          + """
-          sync -f . && echo flushed && echo $$ >&9 || exit
-          if ! said=$(LC_ALL=C fsfreeze -f . 2>&1); then
-            : >"$3"
-            case $said in *busy) echo frozen; exit 0 ;; *) echo "$said"; exit 1 ;; esac
-          fi
-          echo frozen
-          timeout -s KILL "$4" cat >/dev/null 9>&-
-          held=$?
-          thaw "$3" || held=1
-          exit $held
-          """;
+  /// The program during which the file system is frozen.
+  private static final List<String> AWAIT_INPUT = List.of("sh", "-c", "echo frozen && exec cat");
 
   private final Process process;
   private final Duration timeout;
@@ -67,18 +37,7 @@ public final class FrozenFileSystem {
   public static FrozenFileSystem freeze(Path mountPoint, String device, Path lock, Duration timeout)
       throws IOException {
     var command = new ArrayList<>(ExternalToolRunner.ownScope("freeze of device " + device));
-    command.addAll(
-        List.of(
-            "setsid",
-            "-w",
-            "sh",
-            "-c",
-            SCRIPT,
-            "sh",
-            mountPoint.toString(),
-            device,
-            lock.toString(),
-            Long.toString(timeout.toSeconds())));
+    command.addAll(command(mountPoint, device, lock, timeout, AWAIT_INPUT));
     var process =
         new ExternalToolRunner()
             .start("util-linux", new ProcessBuilder(command).redirectErrorStream(true));
@@ -100,14 +59,12 @@ public final class FrozenFileSystem {
     do {
       boolean hasExited = !process.isAlive();
       output.append(new String(in.readNBytes(in.available()), UTF_8));
-      if (output.indexOf("flushed\nfrozen\n") >= 0) {
+      if (output.indexOf("\nfrozen\n") >= 0) {
         return;
       }
       if (hasExited) {
         throw new IOException(
-            new ExternalToolRunner.ToolResult(
-                    process.exitValue(), output.toString().replace("flushed\n", ""))
-                .reason());
+            new ExternalToolRunner.ToolResult(process.exitValue(), output.toString()).reason());
       }
     } while (retries.awaitNextAttempt());
     throw new IOException("its writes did not complete within %d s".formatted(timeout.toSeconds()));
@@ -120,11 +77,21 @@ public final class FrozenFileSystem {
     if (isMarked(lock)) {
       // It fails if the freeze is still held.
       new ExternalToolRunner()
-          .run(
-              "dash",
-              List.of(
-                  "sh", "-c", PROLOGUE, "sh", mountPoint.toString(), device, lock.toString(), "0"));
+          .run("dash", command(mountPoint, device, lock, Duration.ZERO, List.of()));
     }
+  }
+
+  private static List<String> command(
+      Path mountPoint, String device, Path lock, Duration timeout, List<String> program) {
+    var command =
+        new ArrayList<>(
+            List.of(
+                "env",
+                "FREEZE_DEVICE=" + device,
+                "FREEZE_LOCK=" + lock,
+                "FREEZE_SECONDS=" + timeout.toSeconds()));
+    command.addAll(FileSystemFreeze.wrap(List.of(mountPoint.toString()), program));
+    return command;
   }
 
   /// Whether a lock file records a freeze, held or abandoned.

@@ -1,5 +1,6 @@
 package io.lumeo.filesystem;
 
+import io.lumeo.commands.ShellScripts;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,7 +12,7 @@ import java.util.List;
 /// namespace has a higher id than the caller's, and some kernels hand out ids per processor: in a
 /// container it fails at random.
 ///
-/// The two scripts are constants. Whatever varies is an argument, which the shell does not parse.
+/// The scripts are constants. Whatever varies is an argument, which the shell does not parse.
 public final class MountSandbox {
   /// The exit status when the file system could not be mounted.
   public static final int NOT_MOUNTED = 32;
@@ -22,45 +23,26 @@ public final class MountSandbox {
   /// The path of the loop device, for a program that runs [#onRange].
   public static final String RANGE = "/proc/self/fd/3";
 
-  /// The script of [#inMount]. Linux before 5.10 silently ignores `nosymfollow`, hence the check.
+  /// The script of [#inMount].
   public static final String MOUNT_SCRIPT =
-      """
-      mount -t "$1" -o "$2" "$3" "$4" || exit %1$d; \
-      case $2 in *nosymfollow*) findmnt -O +nosymfollow "$4" >/dev/null || exit %1$d;; esac; \
-      cd "$4" && shift 4 && exec "$@"\
-      """
-          .formatted(NOT_MOUNTED);
+      ShellScripts.read(MountSandbox.class.getResourceAsStream("in-mount.sh"));
 
-  /// The script of [#onRange]. A loop device that is detached while open stays until it is closed.
+  /// The script of [#onRange].
   public static final String RANGE_SCRIPT =
-      """
-      trap "" HUP INT TERM; case $1 in rw) mode=;; *) mode=--read-only;; esac; \
-      loop=$(losetup --find --show $mode --offset "$2" --sizelimit "$3" "$4") || exit %1$d; \
-      exec 3<"$loop"; losetup --detach "$loop" || exit %1$d; \
-      trap - HUP INT TERM; shift 4; exec "$@"\
-      """
-          .formatted(NO_LOOP_DEVICE);
+      ShellScripts.read(MountSandbox.class.getResourceAsStream("on-range.sh"));
 
-  /// Enters the mount point `$1`, and checks that it is on the device `$2`. After an unmount the
-  /// path is on the parent file system, often the root, and the owner of a parent directory can
-  /// redirect it.
-  static final String ENTER_SCRIPT =
-      """
-      cd "$1" || exit
-      d=$(stat -c %d .) || exit
-      [ "$((d >> 8 & 4095)):$((d & 255 | d >> 12 & 1048320))" = "$2" ] ||
-        { echo "$1 is not a mount of its device"; exit 1; }
-      """;
+  private static final String BIND_SCRIPT =
+      ShellScripts.read(MountSandbox.class.getResourceAsStream("at-trusted-path.sh"));
 
   private MountSandbox() {}
 
   /// The arguments that run `program` in a new mount namespace, in which an existing mount is also
   /// at a directory that no other user can redirect.
   static List<String> atTrustedPath(MountEntry mount, Path directory, List<String> program) {
-    var script = ENTER_SCRIPT + "mount --bind --no-canonicalize . \"$3\" && shift 3 && exec \"$@\"";
     var all = new ArrayList<>(List.of("unshare", "--mount", "--propagation", "slave"));
     all.addAll(
-        List.of("sh", "-c", script, "sh", mount.target(), mount.device(), directory.toString()));
+        List.of(
+            "sh", "-c", BIND_SCRIPT, "sh", mount.target(), mount.device(), directory.toString()));
     all.addAll(program);
     return all;
   }

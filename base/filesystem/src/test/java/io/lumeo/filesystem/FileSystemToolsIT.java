@@ -187,7 +187,7 @@ class FileSystemToolsIT {
   private List<ProcessHandle> freezingProcesses() {
     return ProcessHandle.current()
         .descendants()
-        .filter(it -> it.info().commandLine().orElse("").contains(lock.toString()))
+        .filter(it -> it.info().commandLine().orElse("").contains(mountPoint.toString()))
         .toList();
   }
 

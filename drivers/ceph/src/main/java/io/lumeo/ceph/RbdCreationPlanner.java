@@ -1,6 +1,7 @@
 package io.lumeo.ceph;
 
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.filesystem.FileSystemFreeze;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.StorageSystemException.Unsupported;
@@ -113,7 +114,7 @@ record RbdCreationPlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
       var mountPoint = probe.mountPoint(planned.image());
       if (mountPoint.isPresent()) {
         frozen.add(planned.target());
-        line.addAll(ShellWrapperScripts.whileFrozen(mountPoint.get()));
+        line.addAll(FileSystemFreeze.wrap(List.of(mountPoint.get()), List.of()));
         builder.note("the file system at %s is frozen during the snapshots", mountPoint.get());
       } else if (probe.user(planned.image()).isPresent()) {
         others.addLast(planned.target());

@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.filesystem.FileSystemFreeze;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageSystemException;
@@ -288,10 +289,10 @@ class CephPlansTest {
     writeAfterEachSnapshot("rbd/db");
 
     assertThat(ceph.system().plan(change).steps().getFirst().arguments())
-        .containsSequence(ShellWrapperScripts.whileFrozen("/mnt/local"));
+        .containsSequence(FileSystemFreeze.wrap(List.of("/mnt/local"), List.of()));
     assertThat(ceph.apply(change).result()).isEqualTo(PlanOutcome.Result.DONE);
     assertThat(host.ran)
-        .filteredOn(it -> it.arguments().contains("frozen"))
+        .filteredOn(it -> it.arguments().contains(FileSystemFreeze.SCRIPT))
         .flatMap(it ->
             UTF_8.decode(it.input().duplicate()).toString().replaceAll("@.*", "").lines().toList())
         .as("clients elsewhere still quiesce")
@@ -305,6 +306,7 @@ class CephPlansTest {
     host.mounted.put("db", "ext4");
     var line = new ArrayList<>(ceph.system().plan(change).steps().getFirst().arguments());
     line.set(line.indexOf("45"), "0.01");
+    line.set(line.indexOf("/mnt/db"), "/proc");
     for (var program : Map.of("fsfreeze", "echo $1 >>$0.log", "rbd", "exec sleep 600").entrySet()) {
       Files.setPosixFilePermissions(
           Files.writeString(programs.resolve(program.getKey()), "#!/bin/sh\n" + program.getValue()),
@@ -317,7 +319,7 @@ class CephPlansTest {
                 HostCommand.of(line).with("PATH", programs + ":/usr/bin:/bin").withInput("a\nb\n"));
 
     assertThat(result.succeeded()).isFalse();
-    assertThat(programs.resolve("fsfreeze.log")).hasContent("--freeze\n--unfreeze");
+    assertThat(programs.resolve("fsfreeze.log")).hasContent("-f\n-u");
   }
 
   @Test

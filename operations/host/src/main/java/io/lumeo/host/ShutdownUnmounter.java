@@ -3,6 +3,7 @@ package io.lumeo.host;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.commands.ShellScripts;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.filesystem.ExternalToolRunner;
 import io.lumeo.filesystem.SysfsBlockDevice;
@@ -30,12 +31,10 @@ public final class ShutdownUnmounter {
 
   private static final Path RELEASED = DEVICES.root().resolve("released");
 
-  /// The first of several units does the work, and the others need not start Java.
-  ///
-  /// It must be in a file: systemd 252 corrupts a `$` in the command of a transient unit at the
-  /// next reload.
+  /// It must be run from a file: systemd 252 corrupts a `$` in the command of a transient unit at
+  /// the next reload.
   private static final String STOP_SCRIPT =
-      "test -e %s || exec \"$LAUNCHER\" service shutdown\n".formatted(RELEASED);
+      ShellScripts.read(ShutdownUnmounter.class.getResourceAsStream("shutdown.sh"));
 
   /// A line of `systemctl list-jobs`. The jobs that wait for this unit are not running.
   private static final Pattern OTHER_STOP_JOB =

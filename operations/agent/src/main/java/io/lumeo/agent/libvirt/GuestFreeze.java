@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
+import io.lumeo.commands.ShellScripts;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.channels.Channels;
@@ -24,29 +25,8 @@ public final class GuestFreeze {
   private static final int THAW_ATTEMPTS = 10;
   private static final Duration THAW_TIMEOUT = Duration.ofSeconds(60);
 
-  /// Arguments: the URI, the domain, and the deadline in seconds. Exits with 1 if the guest could
-  /// not be thawed.
-  ///
-  /// A freeze that failed or timed out may still take effect, so a thaw always follows. It is
-  /// repeated, because the guest agent may be busy or restarting.
   private static final String SCRIPT =
-      """
-      trap '' HUP INT TERM PIPE
-      agent() { timeout -s KILL "$1" virsh --connect "$uri" "$2" --domain "$domain" </dev/null; }
-      uri=$1 domain=$2
-      if said=$(agent "$3" domfsfreeze 2>&1); then
-        echo "$said"
-        timeout -s KILL "$3" cat >/dev/null || echo Expired
-      else
-        echo "${said:-no answer in $3 s}" >&2
-      fi
-      for attempt in $(seq %d); do
-        said=$(agent %d domfsthaw 2>&1) && { echo "$said"; exit 0; }
-        sleep 1
-      done
-      exit 1
-      """
-          .formatted(THAW_ATTEMPTS, THAW_TIMEOUT.toSeconds());
+      ShellScripts.read(GuestFreeze.class.getResourceAsStream("freeze-guest.sh"));
 
   /// The output if all file systems stayed frozen until they were released.
   private static final Pattern HELD = Pattern.compile("Froze (\\d+) \\S+\\s+Thawed \\1 \\S+\\s*");
@@ -105,7 +85,17 @@ public final class GuestFreeze {
     var seconds = String.valueOf(deadline.toSeconds());
     var command =
         HostCommand.of(
-                "setsid", "-w", "sh", "-c", SCRIPT, "sh", domain.uri(), domain.name(), seconds)
+                "setsid",
+                "-w",
+                "sh",
+                "-c",
+                SCRIPT,
+                "sh",
+                domain.uri(),
+                domain.name(),
+                seconds,
+                String.valueOf(THAW_ATTEMPTS),
+                String.valueOf(THAW_TIMEOUT.toSeconds()))
             .withTimeout(
                 deadline.multipliedBy(2).plus(THAW_TIMEOUT.multipliedBy(THAW_ATTEMPTS + 1)))
             .withSource(input.source())
