@@ -85,6 +85,8 @@ final class PoolPlanner {
       case Activate c -> activate(c);
       case Rename c -> builder.rename(c);
       case SetTags c -> builder.setTags(c);
+      case Change.SetGrants c -> builder.setGrants(c);
+      case Change.SetIoLimits c -> builder.setIoLimits(c);
       case Change.Trash c -> trash.trash(c);
       case Change.RestoreFromTrash c -> trash.restore(c);
       case Change.Purge c -> trash.purge(c);

@@ -77,6 +77,8 @@ final class InMemoryPlanner {
       case Change.Lock c -> throw unsupported(c);
       case Change.Rename c -> builder.rename(c).draft();
       case Change.SetTags c -> builder.setTags(c).draft();
+      case Change.SetGrants c -> builder.setGrants(c).draft();
+      case Change.SetIoLimits c -> builder.setIoLimits(c).draft();
       case Change.Trash c -> trash.trash(c).draft();
       case Change.RestoreFromTrash c -> trash.restore(c).draft();
       case Change.Purge c -> trash.purge(c).draft();

@@ -1,11 +1,14 @@
 package io.lumeo.storage;
 
+import io.lumeo.block.IoLimits;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.naming.IoLimitTags;
 import io.lumeo.storage.naming.SnapshotAliasMapper;
+import io.lumeo.storage.naming.VolumeGrant;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
@@ -206,6 +209,16 @@ public record Volume(
   /// Its mounts, guests and Kubernetes nodes on all hosts, including blocked guests.
   public List<VolumeHolder> holders() {
     return Objects.requireNonNullElse(attributes.holders(), List.of());
+  }
+
+  /// The users, groups and clients that may open it over NBD.
+  public List<VolumeGrant> grants() {
+    return VolumeGrant.in(tags);
+  }
+
+  /// The limits that its NBD server enforces.
+  public IoLimits ioLimits() {
+    return IoLimitTags.parse(tags);
   }
 
   /// Whether one of its holders is a guest that connects over TLS.

@@ -15,7 +15,6 @@ import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.RemedyCommandTarget;
-import io.lumeo.storage.naming.IoLimitTags;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
@@ -161,7 +160,7 @@ public record VolumeView(
         volume.tags().stream().filter(tag -> !VolumeTags.isInternal(tag)).toList(),
         volume.attributes().address(),
         volume.attributes().quotaBytes(),
-        IoLimitTags.parse(volume.tags()),
+        volume.ioLimits(),
         volume.attributes().externalOrigin(),
         counted == null ? null : Long.valueOf(counted.exclusiveBytes()),
         counted == null ? null : counted.countedAt(),

@@ -40,6 +40,8 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
       case Change.Trim c -> trim(c);
       case Change.Rename c -> builder.rename(c);
       case Change.SetTags c -> builder.setTags(c);
+      case Change.SetGrants c -> builder.setGrants(c);
+      case Change.SetIoLimits c -> builder.setIoLimits(c);
       case Change.Trash c -> trash.trash(c);
       case Change.RestoreFromTrash c -> trash.restore(c);
       case Change.Purge c -> trash.purge(c);

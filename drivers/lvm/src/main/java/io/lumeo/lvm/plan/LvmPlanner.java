@@ -82,6 +82,9 @@ public record LvmPlanner(String system, LvmDriverConfig rules) {
           throw new Unsupported(
               "LVM cannot take multiple snapshots atomically; take them one by one");
       case Change.SetVolumeOptions _ -> throw VolumeOption.notChangeable();
+      case Change.SetGrants _, Change.SetIoLimits _ ->
+          throw new StorageSystemException.Unsupported(
+              "logical volumes have no grants or I/O limits; use a Lumeo pool or cluster");
       case Change.SetQuota _ -> throw noQuotas();
       case Change.ShrinkVolume _ ->
           throw new Unsupported(

@@ -13,7 +13,6 @@ import io.lumeo.storage.IoExceptionMapper;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.VolumeGrant;
 import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -125,7 +124,7 @@ public record RecoveryManifestBuilder(
       }
       VolumeTags.trashedNameIn(volume.tags())
           .ifPresent(name -> omitted.add(name + ", which was in the trash"));
-      VolumeGrant.in(volume.tags()).stream()
+      volume.grants().stream()
           .filter(grant -> grant.key() != null)
           .forEach(grant ->
               omitted.add(

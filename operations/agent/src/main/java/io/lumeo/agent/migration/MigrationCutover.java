@@ -319,7 +319,7 @@ public final class MigrationCutover {
     var tags = MigrationRun.userTags(old);
     tags.add(migration.tag());
     if (targetState.pool().capabilities().contains(StorageCapability.IO_LIMITS)) {
-      tags.addAll(IoLimitTags.of(IoLimitTags.parse(old.tags())));
+      tags.addAll(IoLimitTags.of(old.ioLimits()));
     }
     var clone = new Change.CreateClone(copy, migration.draftName(targetState), false, tags);
     var draft = run.create(run.target(), clone, copy);

@@ -227,8 +227,8 @@ public record ClientGrantService(ServiceContext context) {
     requireSameKey(volume, grant);
     if (!renew) {
       return ChangeSet.of(
-              VolumeAccessService.replace(
-                  volume, named(List.of(volume), grant.name()), List.of(grant)))
+              new Change.SetGrants(
+                  volume.uuid(), List.of(grant), named(List.of(volume), grant.name())))
           .withSummary(
               "%s can %s volume '%s' until %s"
                   .formatted(
@@ -241,11 +241,11 @@ public record ClientGrantService(ServiceContext context) {
     var _ = requireGrant(volume, grant.name());
     var changes = new ArrayList<Change>();
     for (var each : names.inventory().volumes()) {
-      for (var old : VolumeGrant.in(each.tags())) {
+      for (var old : each.grants()) {
         if (old.principal().equals(grant.principal())) {
           var renewed =
               new VolumeGrant(old.kind(), old.name(), old.readOnly(), old.key(), grant.expires());
-          changes.add(VolumeAccessService.replace(each, List.of(old), List.of(renewed)));
+          changes.add(new Change.SetGrants(each.uuid(), List.of(renewed), List.of(old)));
         }
       }
     }
@@ -293,7 +293,7 @@ public record ClientGrantService(ServiceContext context) {
   private static Stream<VolumeGrant> grants(List<Volume> volumes) {
     return volumes.stream()
         .filter(volume -> !VolumeTags.isInTrash(volume.tags()))
-        .flatMap(volume -> VolumeGrant.in(volume.tags()).stream());
+        .flatMap(volume -> volume.grants().stream());
   }
 
   private static Optional<RemoteVolumeExport> export(

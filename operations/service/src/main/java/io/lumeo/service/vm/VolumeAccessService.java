@@ -21,7 +21,6 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.UserPrincipalNotFoundException;
 import java.util.List;
-import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /// Lists and revokes the [grants][VolumeGrant] of a volume, and grants it to local users and
@@ -65,7 +64,7 @@ public record VolumeAccessService(ServiceContext context) {
     return new VolumeGrantList(
         point.isPresent(),
         point.map(it -> it.uris(volume.name())).orElse(List.of()),
-        VolumeGrant.in(volume.tags()));
+        volume.grants());
   }
 
   /// Lets a user or group read and write a volume. Warns if this machine would not let them.
@@ -83,10 +82,10 @@ public record VolumeAccessService(ServiceContext context) {
           checkAddress(volume);
           warnIfUnknown(grantee);
           return ChangeSet.of(
-                  replace(
-                      volume,
-                      List.of(),
-                      List.of(VolumeGrant.local(grantee.kind(), grantee.name()))))
+                  new Change.SetGrants(
+                      volume.uuid(),
+                      List.of(VolumeGrant.local(grantee.kind(), grantee.name())),
+                      List.of()))
               .withSummary("%s can read and write volume '%s'".formatted(grantee, volume.name()));
         });
   }
@@ -111,7 +110,7 @@ public record VolumeAccessService(ServiceContext context) {
               granted.stream().filter(it -> allVolumes || it.uuid().equals(volume.uuid())).toList();
           if (revoked.isEmpty()) {
             throw new StorageSystemException.NotFound(
-                "volume '%s' is not granted to %s; its tags list the grants"
+                "volume '%s' is not granted to %s; its details list the grants"
                     .formatted(volume.name(), grantee));
           }
           int kept = granted.size() - revoked.size();
@@ -127,16 +126,8 @@ public record VolumeAccessService(ServiceContext context) {
         });
   }
 
-  static Change replace(Volume volume, List<VolumeGrant> old, List<VolumeGrant> wanted) {
-    var added = new TreeSet<>(wanted.stream().map(VolumeGrant::tag).toList());
-    var removed = new TreeSet<>(old.stream().map(VolumeGrant::tag).toList());
-    removed.removeAll(added);
-    return new Change.SetTags(volume.uuid(), added, removed);
-  }
-
   private static Stream<Change> revocation(Volume volume, Grantee grantee) {
-    var removed = new TreeSet<>(held(volume, grantee).stream().map(VolumeGrant::tag).toList());
-    var revoke = new Change.SetTags(volume.uuid(), new TreeSet<>(), removed);
+    var revoke = new Change.SetGrants(volume.uuid(), List.of(), held(volume, grantee));
     var holders =
         volume.holders().stream()
             .filter(it ->
@@ -153,7 +144,7 @@ public record VolumeAccessService(ServiceContext context) {
   }
 
   private static List<VolumeGrant> held(Volume volume, Grantee grantee) {
-    return VolumeGrant.in(volume.tags()).stream().filter(grantee::holds).toList();
+    return volume.grants().stream().filter(grantee::holds).toList();
   }
 
   /// A pool that is not being served has no address yet.

@@ -277,13 +277,8 @@ public record VolumeService(ServiceContext context) {
       after.addAll(tagging.add());
     }
     if (!ioLimits.isEmpty()) {
-      var limits =
-          ioLimits.applyTo(
-              IoLimitTags.parse(volume.tags()), volume.capabilities(), describe(volume));
-      var added = IoLimitTags.of(limits);
-      var removed = new TreeSet<>(volume.tags());
-      removed.removeIf(tag -> !IoLimitTags.isLimit(tag) || added.contains(tag));
-      changes.add(new Change.SetTags(volume.uuid(), added, removed));
+      var limits = ioLimits.applyTo(volume.ioLimits(), volume.capabilities(), describe(volume));
+      changes.add(new Change.SetIoLimits(volume.uuid(), limits));
       return ChangeSet.of(changes)
           .withSummary(
               describe(volume)

@@ -4,7 +4,6 @@ import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.naming.VolumeGrant;
 import io.lumeo.storage.naming.VolumeTags;
 import java.time.Duration;
 import java.time.Instant;
@@ -22,7 +21,7 @@ public final class NbdCertificateCheck {
   public static List<Problem> ofClients(Inventory inventory) {
     var earliest = new TreeMap<String, Instant>();
     for (var volume : inventory.volumes()) {
-      for (var grant : VolumeGrant.in(volume.tags())) {
+      for (var grant : volume.grants()) {
         if (grant.expires() != null && !VolumeTags.isInTrash(volume.tags())) {
           earliest.merge(grant.grantee(), grant.expires(), (a, b) -> a.isBefore(b) ? a : b);
         }

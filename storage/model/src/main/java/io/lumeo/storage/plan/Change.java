@@ -1,10 +1,12 @@
 package io.lumeo.storage.plan;
 
+import io.lumeo.block.IoLimits;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.naming.VolumeGrant;
 import io.lumeo.storage.naming.VolumeTags;
 import java.time.Duration;
 import java.time.Instant;
@@ -59,6 +61,8 @@ public sealed interface Change {
       case Purge c -> c.volume();
       case Delete c -> c.volume();
       case CreateSnapshots c -> c.snapshots().getFirst().volume();
+      case SetGrants c -> c.volume();
+      case SetIoLimits c -> c.volume();
       case SetQuota c -> c.volume();
       case SetVolumeOptions c -> c.volume();
       case ShrinkVolume c -> c.volume();
@@ -289,6 +293,13 @@ public sealed interface Change {
   ///
   /// @param quotaBytes 0 for no limit
   record SetQuota(String volume, long quotaBytes) implements Change {}
+
+  /// Changes who may open a volume over NBD. A grant that is both added and removed is kept.
+  record SetGrants(String volume, List<VolumeGrant> add, List<VolumeGrant> remove)
+      implements Change {}
+
+  /// Replaces the I/O limits of a volume.
+  record SetIoLimits(String volume, IoLimits limits) implements Change {}
 
   /// Changes options of an existing volume, such as its replica count.
   ///

@@ -47,6 +47,8 @@ public final class DataLossWarning {
           case Change.CreateSnapshot _,
               Change.CreateSnapshots _,
               Change.SetQuota _,
+              Change.SetGrants _,
+              Change.SetIoLimits _,
               Change.ClearErrors _,
               Change.UpdateHolders _,
               Change.ResolveDamage _,

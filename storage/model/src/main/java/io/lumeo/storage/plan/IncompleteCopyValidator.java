@@ -30,6 +30,8 @@ public final class IncompleteCopyValidator {
       case Change.Trim c -> List.of(c.volume());
       case Change.Unlock c -> List.of(c.volume());
       case Change.Rename c -> List.of(c.volume());
+      case Change.SetGrants c -> List.of(c.volume());
+      case Change.SetIoLimits c -> List.of(c.volume());
       case Change.SetQuota c -> List.of(c.volume());
       case Change.SetTags c -> List.of(c.volume());
       default -> List.of();

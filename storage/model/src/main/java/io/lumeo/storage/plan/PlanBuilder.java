@@ -13,6 +13,7 @@ import io.lumeo.storage.StorageSystemException.InvalidArgument;
 import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.content.CloneBasedInspector;
 import io.lumeo.storage.content.DamageMark;
+import io.lumeo.storage.naming.IoLimitTags;
 import io.lumeo.storage.naming.SnapshotAliasMapper;
 import io.lumeo.storage.naming.VolumeGrant;
 import io.lumeo.storage.naming.VolumeRef;
@@ -519,6 +520,11 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     var name = displayName(volume.name());
     var changed = Stream.concat(change.add().stream(), change.remove().stream()).toList();
     VolumeTags.checkNotReserved(changed);
+    if (!VolumeGrant.in(changed).isEmpty() || changed.stream().anyMatch(IoLimitTags::isLimit)) {
+      throw new Refused(
+          "the grants and I/O limits of '%s' are not tags; grant, revoke or set them with their own commands"
+              .formatted(name));
+    }
     if (VolumeTags.isEncrypted(changed)) {
       throw new Refused(
           "encryption of '%s' cannot be turned on or off; copy its files to a new volume"
@@ -533,21 +539,6 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     if (tags.equals(volume.tags())) {
       return note("the tags of '%s' are unchanged", name);
     }
-    int grants = VolumeGrant.in(changed).size();
-    if (grants > 0 && grants == changed.size()) {
-      var grant = VolumeGrant.in(changed).getFirst();
-      var access =
-          (grant.readOnly() ? "read-only access" : "access")
-              + " to '"
-              + name
-              + "'"
-              + (grant.expires() == null ? "" : " until " + grant.expires());
-      return change.add().isEmpty()
-          ? retag("revoke the access of %s to '%s'".formatted(grant.grantee(), name), volume, tags)
-              .expect("%s has no access to '%s'", grant.grantee(), name)
-          : retag("grant %s %s".formatted(grant.grantee(), access), volume, tags)
-              .expect("%s has %s", grant.grantee(), access);
-    }
 
     var holder = VolumeTags.holderIn(changed).filter(_ -> changed.size() == 1).orElse(null);
     if (holder == null) {
@@ -559,6 +550,57 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
             .expect("'%s' is held by %s", name, holder)
         : retag("release the hold on '%s' by %s".formatted(name, holder), volume, tags)
             .expect("'%s' is released by %s", name, holder);
+  }
+
+  /// Plans a change of grants, for a system that Lumeo serves over NBD.
+  ///
+  /// @throws Refused if a grant is invalid
+  public final B setGrants(Change.SetGrants change) throws StorageSystemException {
+    var volume = volume(change.volume());
+    var name = displayName(volume.name());
+    var tags = new TreeSet<>(volume.tags());
+    change.remove().forEach(grant -> tags.remove(grant.tag()));
+    for (var grant : change.add()) {
+      checkTag(grant.tag());
+      tags.add(grant.tag());
+    }
+    if (tags.equals(volume.tags())) {
+      return note("the grants of '%s' are unchanged", name);
+    }
+    if (change.add().isEmpty()) {
+      var grantee = change.remove().getFirst().grantee();
+      return retag("revoke the access of %s to '%s'".formatted(grantee, name), volume, tags)
+          .expect("%s has no access to '%s'", grantee, name);
+    }
+    var grant = change.add().getFirst();
+    var access =
+        "%s to '%s'%s"
+            .formatted(
+                grant.readOnly() ? "read-only access" : "access",
+                name,
+                grant.expires() == null ? "" : " until " + grant.expires());
+    return retag("grant %s %s".formatted(grant.grantee(), access), volume, tags)
+        .expect("%s has %s", grant.grantee(), access);
+  }
+
+  /// Plans a change of I/O limits, for a system that Lumeo serves over NBD.
+  ///
+  /// @throws StorageSystemException if the volume does not exist
+  public final B setIoLimits(Change.SetIoLimits change) throws StorageSystemException {
+    var volume = volume(change.volume());
+    var name = displayName(volume.name());
+    var tags = new TreeSet<>(volume.tags());
+    tags.removeIf(IoLimitTags::isLimit);
+    tags.addAll(IoLimitTags.of(change.limits()));
+    return tags.equals(volume.tags())
+        ? note("the I/O limits of '%s' are unchanged", name)
+        : retag("set the I/O limits of '%s'".formatted(name), volume, tags)
+            .expect(
+                "'%s' %s",
+                name,
+                change.limits().isLimited()
+                    ? "is limited to " + IoLimitTags.describe(change.limits())
+                    : "has no I/O limits");
   }
 
   final B retag(String title, VolumeRef volume, SortedSet<String> tags)
