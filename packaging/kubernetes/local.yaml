@@ -1,6 +1,6 @@
 ---
 # Source: lumeo-csi/templates/rbac.yaml
-# Only the sidecars use this account, with a short-lived token that is bound to their pod. It cannot read secrets.
+# The sidecars and a local driver use this account, with a short-lived token that is bound to their pod. It cannot read secrets.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -25,7 +25,7 @@ metadata:
   name: lumeo-csi
 rules:
   - {apiGroups: [""], resources: [persistentvolumes], verbs: [get, list, watch, create, patch, delete]}
-  - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, list, watch, update]}
+  - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, list, watch, update, patch]}
   - {apiGroups: [""], resources: [persistentvolumeclaims/status], verbs: [patch]}
   - {apiGroups: [""], resources: [nodes], verbs: [get, list, watch]}
   - {apiGroups: [""], resources: [events], verbs: [create, patch]}
@@ -61,7 +61,6 @@ metadata:
   namespace: kube-system
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: lumeo-csi}
 subjects: [{kind: ServiceAccount, name: lumeo-csi, namespace: kube-system}]
-
 ---
 # Source: lumeo-csi/templates/driver.yaml
 apiVersion: apps/v1
@@ -76,11 +75,12 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: lumeo-csi-driver}
     spec:
-      # The driver runs in the node's namespaces, so that attachments outlive this pod. It does not use the Kubernetes API.
+      # The driver runs in the node's namespaces, so that attachments outlive this pod.
       hostPID: true
       hostIPC: true
       hostNetwork: true
-      automountServiceAccountToken: false
+      # For moving a claim to the node that has its source.
+      serviceAccountName: lumeo-csi
       priorityClassName: system-node-critical
       nodeSelector: {}
       tolerations: [{operator: Exists}]
@@ -88,7 +88,8 @@ spec:
         - name: driver
           image: busybox:1.37
           securityContext: {privileged: true}
-          command: [nsenter, -t, "1", -m, --]
+          # An open descriptor keeps the credentials reachable from the node's mount namespace.
+          command: [sh, -c, 'exec "$@" 7</var/run/secrets/kubernetes.io/serviceaccount', sh, nsenter, -t, "1", -m, --]
           args:
             - "/usr/bin/lumeo"
             - "csi"
@@ -96,6 +97,7 @@ spec:
             - --node-id=$(NODE_NAME)
             - --endpoint=unix:///var/lib/kubelet/plugins/csi.lumeo.io/csi.sock
             - --register=/var/lib/kubelet/plugins_registry/csi.lumeo.io-reg.sock
+            - --service-account=/proc/self/fd/7
           env:
             - {name: PATH, value: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}
             - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
@@ -111,7 +113,6 @@ spec:
             periodSeconds: 30
             timeoutSeconds: 15
             failureThreshold: 4
-
 ---
 # Source: lumeo-csi/templates/sidecars.yaml
 # The sidecars call the driver of the node that they run on. Local volumes need them on every node.
@@ -139,7 +140,7 @@ spec:
           startupProbe: {tcpSocket: {port: 8081}, periodSeconds: 5, timeoutSeconds: 15, failureThreshold: 60}
           livenessProbe:
             tcpSocket: {port: 8081}
-            periodSeconds: 30
+            periodSeconds: 15
             timeoutSeconds: 15
             failureThreshold: 4
           securityContext: {runAsUser: 0, allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
@@ -155,7 +156,7 @@ spec:
           startupProbe: {tcpSocket: {port: 8082}, periodSeconds: 5, timeoutSeconds: 15, failureThreshold: 60}
           livenessProbe:
             httpGet: {path: /healthz/leader-election, port: 8082}
-            periodSeconds: 30
+            periodSeconds: 15
             timeoutSeconds: 15
             failureThreshold: 4
           securityContext: {runAsUser: 0, allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
@@ -171,7 +172,7 @@ spec:
           startupProbe: {tcpSocket: {port: 8083}, periodSeconds: 5, timeoutSeconds: 15, failureThreshold: 60}
           livenessProbe:
             tcpSocket: {port: 8083}
-            periodSeconds: 30
+            periodSeconds: 15
             timeoutSeconds: 15
             failureThreshold: 4
           securityContext: {runAsUser: 0, allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
@@ -183,7 +184,6 @@ spec:
       volumes:
         - name: socket
           hostPath: {path: /var/lib/kubelet/plugins/csi.lumeo.io, type: DirectoryOrCreate}
-
 ---
 # Source: lumeo-csi/templates/driver.yaml
 apiVersion: storage.k8s.io/v1

@@ -1,6 +1,6 @@
 ---
 # Source: lumeo-csi/templates/rbac.yaml
-# Only the sidecars use this account, with a short-lived token that is bound to their pod. It cannot read secrets.
+# The sidecars and a local driver use this account, with a short-lived token that is bound to their pod. It cannot read secrets.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -25,7 +25,7 @@ metadata:
   name: lumeo-csi
 rules:
   - {apiGroups: [""], resources: [persistentvolumes], verbs: [get, list, watch, create, patch, delete]}
-  - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, list, watch, update]}
+  - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, list, watch, update, patch]}
   - {apiGroups: [""], resources: [persistentvolumeclaims/status], verbs: [patch]}
   - {apiGroups: [""], resources: [nodes], verbs: [get, list, watch]}
   - {apiGroups: [""], resources: [events], verbs: [create, patch]}
@@ -61,7 +61,6 @@ metadata:
   namespace: kube-system
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: lumeo-csi}
 subjects: [{kind: ServiceAccount, name: lumeo-csi, namespace: kube-system}]
-
 ---
 # Source: lumeo-csi/templates/driver.yaml
 apiVersion: apps/v1
@@ -76,7 +75,7 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: lumeo-csi-driver}
     spec:
-      # The driver runs in the node's namespaces, so that attachments outlive this pod. It does not use the Kubernetes API.
+      # The driver runs in the node's namespaces, so that attachments outlive this pod.
       hostPID: true
       hostIPC: true
       hostNetwork: true
@@ -112,7 +111,6 @@ spec:
             periodSeconds: 30
             timeoutSeconds: 15
             failureThreshold: 4
-
 ---
 # Source: lumeo-csi/templates/sidecars.yaml
 # The sidecars call the driver of the node that they run on. Local volumes need them on every node.
@@ -144,8 +142,9 @@ spec:
           resources: {"requests":{"cpu":"10m","memory":"32Mi"}}
           startupProbe: {tcpSocket: {port: 8081}, periodSeconds: 5, timeoutSeconds: 15, failureThreshold: 60}
           livenessProbe:
-            httpGet: {path: /healthz/leader-election, port: 8081}
-            periodSeconds: 30
+            # Fails while this node cannot reach the storage. The restarted sidecar asks for its lease only when it can again.
+            httpGet: {path: /healthz, port: 9808}
+            periodSeconds: 15
             timeoutSeconds: 15
             failureThreshold: 4
           securityContext: {runAsUser: 0, allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
@@ -160,8 +159,9 @@ spec:
           resources: {"requests":{"cpu":"10m","memory":"32Mi"}}
           startupProbe: {tcpSocket: {port: 8082}, periodSeconds: 5, timeoutSeconds: 15, failureThreshold: 60}
           livenessProbe:
-            httpGet: {path: /healthz/leader-election, port: 8082}
-            periodSeconds: 30
+            # Fails while this node cannot reach the storage. The restarted sidecar asks for its lease only when it can again.
+            httpGet: {path: /healthz, port: 9808}
+            periodSeconds: 15
             timeoutSeconds: 15
             failureThreshold: 4
           securityContext: {runAsUser: 0, allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
@@ -176,8 +176,9 @@ spec:
           resources: {"requests":{"cpu":"10m","memory":"32Mi"}}
           startupProbe: {tcpSocket: {port: 8083}, periodSeconds: 5, timeoutSeconds: 15, failureThreshold: 60}
           livenessProbe:
-            httpGet: {path: /healthz/leader-election, port: 8083}
-            periodSeconds: 30
+            # Fails while this node cannot reach the storage. The restarted sidecar asks for its lease only when it can again.
+            httpGet: {path: /healthz, port: 9808}
+            periodSeconds: 15
             timeoutSeconds: 15
             failureThreshold: 4
           securityContext: {runAsUser: 0, allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
@@ -192,8 +193,9 @@ spec:
           resources: {"requests":{"cpu":"10m","memory":"32Mi"}}
           startupProbe: {tcpSocket: {port: 8084}, periodSeconds: 5, timeoutSeconds: 15, failureThreshold: 60}
           livenessProbe:
-            httpGet: {path: /healthz/leader-election, port: 8084}
-            periodSeconds: 30
+            # Fails while this node cannot reach the storage. The restarted sidecar asks for its lease only when it can again.
+            httpGet: {path: /healthz, port: 9808}
+            periodSeconds: 15
             timeoutSeconds: 15
             failureThreshold: 4
           securityContext: {runAsUser: 0, allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
@@ -202,10 +204,15 @@ spec:
             - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
             - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+        - name: livenessprobe
+          image: REGISTRY/sig-storage/livenessprobe:v2.16.0
+          args: ["--csi-address=/csi/csi.sock", "--probe-timeout=10s", "--http-endpoint=:9808"]
+          resources: {"requests":{"cpu":"10m","memory":"32Mi"}}
+          securityContext: {runAsUser: 0, allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          volumeMounts: [{name: socket, mountPath: /csi, readOnly: true}]
       volumes:
         - name: socket
           hostPath: {path: /var/lib/kubelet/plugins/csi.lumeo.io, type: DirectoryOrCreate}
-
 ---
 # Source: lumeo-csi/templates/driver.yaml
 apiVersion: storage.k8s.io/v1

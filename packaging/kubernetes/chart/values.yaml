@@ -13,7 +13,7 @@ lumeo:
   # The options of 'lumeo csi' that select the storage system: --dir, --host, --config and --gateway.
   # The default is the node's LVM.
   options: []
-  # Any image that has nsenter.
+  # Any image that has sh and nsenter.
   image: busybox:1.37
   # No limits: the driver runs mkfs, fsck and cryptsetup, whose memory use depends on the volume.
   resources:
@@ -27,6 +27,7 @@ sidecars:
   attacher: v4.9.0
   resizer: v1.14.0
   snapshotter: v8.3.0
+  livenessprobe: v2.16.0
   # For each sidecar.
   resources:
     requests: {cpu: 10m, memory: 32Mi}

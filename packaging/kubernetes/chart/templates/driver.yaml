@@ -49,11 +49,16 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: {{ .Release.Name }}-driver}
     spec:
-      # The driver runs in the node's namespaces, so that attachments outlive this pod. It does not use the Kubernetes API.
+      # The driver runs in the node's namespaces, so that attachments outlive this pod.
       hostPID: true
       hostIPC: true
       hostNetwork: true
+      {{- if .Values.shared }}
       automountServiceAccountToken: false
+      {{- else }}
+      # For moving a claim to the node that has its source.
+      serviceAccountName: {{ .Release.Name }}
+      {{- end }}
       priorityClassName: system-node-critical
       nodeSelector: {{ toJson .Values.nodeSelector }}
       tolerations: [{operator: Exists}]
@@ -61,7 +66,12 @@ spec:
         - name: driver
           image: {{ .Values.lumeo.image }}
           securityContext: {privileged: true}
+          {{- if .Values.shared }}
           command: [nsenter, -t, "1", -m, --]
+          {{- else }}
+          # An open descriptor keeps the credentials reachable from the node's mount namespace.
+          command: [sh, -c, 'exec "$@" 7</var/run/secrets/kubernetes.io/serviceaccount', sh, nsenter, -t, "1", -m, --]
+          {{- end }}
           args:
             {{- range concat .Values.lumeo.command (list "csi") .Values.lumeo.options }}
             - {{ quote . }}
@@ -72,6 +82,8 @@ spec:
             - --register={{ $registration }}
             {{- if .Values.shared }}
             - --shared
+            {{- else }}
+            - --service-account=/proc/self/fd/7
             {{- end }}
           env:
             - {name: PATH, value: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}

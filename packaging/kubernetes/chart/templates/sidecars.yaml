@@ -45,12 +45,15 @@ spec:
           resources: {{ toJson $.Values.sidecars.resources }}
           startupProbe: {tcpSocket: {port: {{ $port }}}, periodSeconds: 5, timeoutSeconds: 15, failureThreshold: 60}
           livenessProbe:
-            {{- if has "--leader-election" $arguments }}
+            {{- if $.Values.shared }}
+            # Fails while this node cannot reach the storage. The restarted sidecar asks for its lease only when it can again.
+            httpGet: {path: /healthz, port: 9808}
+            {{- else if has "--leader-election" $arguments }}
             httpGet: {path: /healthz/leader-election, port: {{ $port }}}
             {{- else }}
             tcpSocket: {port: {{ $port }}}
             {{- end }}
-            periodSeconds: 30
+            periodSeconds: 15
             timeoutSeconds: 15
             failureThreshold: 4
           securityContext: {runAsUser: 0, allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
@@ -59,6 +62,14 @@ spec:
             - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
             - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+        {{- end }}
+        {{- if .Values.shared }}
+        - name: livenessprobe
+          image: {{ .Values.registry }}/sig-storage/livenessprobe:{{ .Values.sidecars.livenessprobe }}
+          args: ["--csi-address=/csi/csi.sock", "--probe-timeout=10s", "--http-endpoint=:9808"]
+          resources: {{ toJson .Values.sidecars.resources }}
+          securityContext: {runAsUser: 0, allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          volumeMounts: [{name: socket, mountPath: /csi, readOnly: true}]
         {{- end }}
       volumes:
         - name: socket

@@ -10,10 +10,12 @@ import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.SubcommandDefinition;
 import io.lumeo.filesystem.FileSystemType;
 import io.lumeo.grpc.GrpcServer;
+import io.lumeo.host.HostDaemon;
 import io.lumeo.http.HttpLimits;
 import io.lumeo.http.HttpServer;
 import io.lumeo.plugins.containerd.ContainerdSnapshotter;
 import io.lumeo.plugins.csi.CsiDriver;
+import io.lumeo.plugins.csi.KubernetesApi;
 import io.lumeo.plugins.docker.DockerVolumePlugin;
 import io.lumeo.service.UserInteraction;
 import io.lumeo.service.local.DaemonRunnerService;
@@ -95,6 +97,7 @@ public final class PluginCommands {
       var attachments = new AttachmentService(context, gateway);
       var socket = socket().toAbsolutePath();
       AttachmentService.requireRoot();
+      HostDaemon.startIfNeeded();
       prepare(socket);
       try (var _ = start(socket, attachments)) {
         Files.setPosixFilePermissions(
@@ -167,6 +170,12 @@ public final class PluginCommands {
         description = "Second socket to listen on, in the kubelet's plugins_registry directory.")
     private @Nullable Path registration;
 
+    @Option(
+        names = "--service-account",
+        paramLabel = "DIR",
+        description = "Kubernetes credentials, for moving a claim to the node that has its source.")
+    private @Nullable Path serviceAccount;
+
     CsiCommand(CliSession session) {
       super(session);
     }
@@ -178,7 +187,17 @@ public final class PluginCommands {
 
     @Override
     AutoCloseable start(Path socket, AttachmentService attachments) throws IOException {
-      var driver = new CsiDriver(name, BuildVersion.current(), node, shared, attachments);
+      var driver =
+          new CsiDriver(
+              name,
+              BuildVersion.current(),
+              node,
+              shared,
+              attachments,
+              serviceAccount == null
+                  ? null
+                  : new KubernetesApi.InCluster(
+                      serviceAccount, attachments.context().environment().variables()));
       var server = GrpcServer.start(socket, driver.services());
       if (registration == null) {
         return server;

@@ -21,6 +21,8 @@ import java.util.Base64;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
 
 /// The PEM files with the server's TLS certificate chain and private key.
 public record TlsCertificateFiles(Path chain, Path key) {
@@ -54,6 +56,27 @@ public record TlsCertificateFiles(Path chain, Path key) {
       throw new StorageException.InvalidArgument(
           "%s and %s are not a valid certificate and key: %s"
               .formatted(chain, key, e.getMessage()));
+    }
+  }
+
+  /// Returns a client's context that trusts only the authorities in a PEM file.
+  ///
+  /// @throws IOException if the file is unreadable or invalid
+  public static SSLContext trusting(Path authorities) throws IOException {
+    try (var in = Files.newInputStream(authorities)) {
+      var known = KeyStore.getInstance(KeyStore.getDefaultType());
+      known.load(null);
+      for (var one : CertificateFactory.getInstance("X.509").generateCertificates(in)) {
+        known.setCertificateEntry("authority-" + known.size(), one);
+      }
+      var trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+      trust.init(known);
+      var context = SSLContext.getInstance("TLS");
+      context.init(null, trust.getTrustManagers(), null);
+      return context;
+    } catch (GeneralSecurityException e) {
+      throw new StorageException.InvalidArgument(
+          "%s is not a valid certificate: %s".formatted(authorities, e.getMessage()));
     }
   }
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Runs a Kubernetes cluster of one node, installs the chart, and lets a StatefulSet write to a volume of a pool. It must be
 # process 1 of its own namespaces. The sidecars are not packaged, so the volume is provisioned statically.
+# SCRATCH/clone.grpc has the CreateVolume request that the provisioner would send for the claim "clone".
 #
 #   kubernetes.sh SCRATCH REPOSITORY LUMEO IMAGE_ARCHIVE IMAGE
 set -euo pipefail
@@ -18,6 +19,7 @@ main() {
   await test -e "$LUMEO_DIR/server.json"
   check_manifests
   install_chart
+  redirect_claim
   run_statefulset
   echo passed
 }
@@ -27,6 +29,7 @@ isolate() {
   hostname node
   ip link set lo up
   ip address add $address/32 dev lo
+  ip address add 10.98.0.1/32 dev lo # of the service "kubernetes"; there is no kube-proxy
   ip route add default dev lo
   mount -t tmpfs tmpfs /run
   for directory in /var/lib /var/log /etc /opt /usr/libexec; do
@@ -47,11 +50,11 @@ start_control_plane() {
   openssl genrsa -out account.key 2048 2>/dev/null
   echo 'secret,admin,admin,system:masters' >tokens.csv
   etcd --data-dir etcd --unsafe-no-fsync >etcd.log 2>&1 &
-  kube-apiserver --etcd-servers=http://127.0.0.1:2379 --cert-dir=certificates --advertise-address=$address \
+  kube-apiserver --etcd-servers=http://127.0.0.1:2379 --secure-port=443 --cert-dir=certificates --advertise-address=$address \
     --token-auth-file=tokens.csv --authorization-mode=RBAC --allow-privileged --service-cluster-ip-range=10.98.0.0/24 \
     --service-account-issuer=test --service-account-key-file=account.key --service-account-signing-key-file=account.key \
     --disable-admission-plugins=TaintNodesByCondition >apiserver.log 2>&1 &
-  kubectl config set-cluster test --server=https://127.0.0.1:6443 --insecure-skip-tls-verify
+  kubectl config set-cluster test --server=https://127.0.0.1 --insecure-skip-tls-verify
   kubectl config set-credentials admin --token=secret
   kubectl config set-context test --cluster=test --user=admin
   kubectl config use-context test
@@ -105,6 +108,39 @@ install_chart() {
   [ "$(kubectl auth can-i --as=$account get secrets --namespace kube-system)" = no ]
   await kubectl wait csinode/node --for='jsonpath={.spec.drivers[0].name}=csi.lumeo.io' --timeout=1s
   await kubectl rollout status daemonset/lumeo-csi-driver --namespace kube-system --timeout=1s # the startup probe has passed
+}
+
+# The scheduler has chosen this node for the clone of another node's volume.
+redirect_claim() {
+  local claim='accessModes: [ReadWriteOnce], storageClassName: lumeo, resources: {requests: {storage: 1Gi}}'
+  kubectl apply -f - <<END
+apiVersion: v1
+kind: List
+items:
+  - {apiVersion: v1, kind: Node, metadata: {name: other}}
+  - apiVersion: v1
+    kind: PersistentVolume
+    metadata: {name: source}
+    spec:
+      capacity: {storage: 1Gi}
+      accessModes: [ReadWriteOnce]
+      storageClassName: lumeo
+      csi: {driver: csi.lumeo.io, volumeHandle: elsewhere}
+      nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: csi.lumeo.io/node, operator: In, values: [other]}]}]}}
+  - {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: source}, spec: {$claim, volumeName: source}}
+  - apiVersion: v1
+    kind: PersistentVolumeClaim
+    metadata: {name: clone, annotations: {volume.kubernetes.io/selected-node: node}}
+    spec: {$claim, dataSource: {kind: PersistentVolumeClaim, name: source}}
+END
+  await is_redirected
+  kubectl delete node other
+}
+
+is_redirected() {
+  curl --verbose --http2-prior-knowledge --unix-socket /var/lib/kubelet/plugins/csi.lumeo.io/csi.sock --data-binary @clone.grpc \
+    --header 'Content-Type: application/grpc' --header 'TE: trailers' http://localhost/csi.v1.Controller/CreateVolume
+  kubectl get pvc clone --output yaml | grep 'selected-node: other'
 }
 
 run_statefulset() {

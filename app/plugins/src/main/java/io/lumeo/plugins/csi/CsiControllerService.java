@@ -6,6 +6,7 @@ import static io.lumeo.service.volume.ProvisioningService.usableBytes;
 
 import com.google.protobuf.Empty;
 import io.grpc.Status.Code;
+import io.grpc.StatusRuntimeException;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.text.HumanFormat;
@@ -21,6 +22,7 @@ import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,6 +48,8 @@ record CsiControllerService(CsiDriver driver) {
 
   private static final long DEFAULT_BYTES = 1L << 30;
   private static final long ALIGNMENT_BYTES = 4096;
+  private static final String CLAIM_NAME = "csi.storage.k8s.io/pvc/name";
+  private static final String CLAIM_NAMESPACE = "csi.storage.k8s.io/pvc/namespace";
 
   void addTo(GrpcService service) {
     service
@@ -170,6 +174,11 @@ record CsiControllerService(CsiDriver driver) {
           Code.OUT_OF_RANGE,
           "the source has %d bytes; request at least that size".formatted(usableBytes(source)));
     }
+    if (source != null && VolumeTags.isEncrypted(source.tags()) && !parameters.encrypted()) {
+      throw error(
+          Code.INVALID_ARGUMENT,
+          "the source is encrypted; use a storage class with 'encrypted' and the source's secret");
+    }
     if (source == null) {
       sizeBytes = Math.max(sizeBytes, minimumBytes(request));
     }
@@ -211,12 +220,11 @@ record CsiControllerService(CsiDriver driver) {
   /// The provisioner passes the claim with `--extra-create-metadata`. The tag is only for people,
   /// so a long name is cut.
   private static Optional<String> claimTag(Map<String, String> parameters) {
-    return Optional.ofNullable(parameters.get("csi.storage.k8s.io/pvc/name"))
+    return Optional.ofNullable(parameters.get(CLAIM_NAME))
         .map(name ->
             "pvc=%s/%s"
                 .formatted(
-                    VolumeHolder.sanitize(
-                        parameters.getOrDefault("csi.storage.k8s.io/pvc/namespace", "")),
+                    VolumeHolder.sanitize(parameters.getOrDefault(CLAIM_NAMESPACE, "")),
                     VolumeHolder.sanitize(name)));
   }
 
@@ -280,8 +288,6 @@ record CsiControllerService(CsiDriver driver) {
         : Math.max(0, (long) (space.sizeBytes() * overcommit) - provisioned);
   }
 
-  /// A local source may be on another node, and Kubernetes tries another only after
-  /// `RESOURCE_EXHAUSTED`.
   private @Nullable Volume source(Csi.CreateVolumeRequest request)
       throws StorageSystemException, IOException {
     if (!request.hasVolumeContentSource()) {
@@ -292,12 +298,30 @@ record CsiControllerService(CsiDriver driver) {
     if (!driver.shared
         && request.getAccessibilityRequirements().getRequisiteCount() > 0
         && driver.storage.find(id).isEmpty()) {
-      throw error(
-          Code.RESOURCE_EXHAUSTED,
-          "source %s is not on node %s; run the pod on the node that has it"
-              .formatted(id, driver.node));
+      throw redirect(id, request.getParametersMap());
     }
     return source.hasSnapshot() ? driver.snapshot(id) : driver.volume(id);
+  }
+
+  /// Handles a local source that this node does not have. After `RESOURCE_EXHAUSTED` the
+  /// provisioner clears the claim's node, so that code is only for when the right one is unknown.
+  private StatusRuntimeException redirect(String source, Map<String, String> parameters) {
+    var missing = "source %s is not on node %s".formatted(source, driver.node);
+    var name = parameters.get(CLAIM_NAME);
+    if (driver.claims != null && name != null) {
+      try {
+        var node = driver.claims.redirect(parameters.getOrDefault(CLAIM_NAMESPACE, ""), name);
+        return error(
+            Code.NOT_FOUND,
+            missing
+                + (node.equals(driver.node)
+                    ? "; it has been deleted"
+                    : "; the claim moves to node " + node));
+      } catch (IOException e) {
+        missing += ", and the claim cannot be moved: " + e.getMessage();
+      }
+    }
+    return error(Code.RESOURCE_EXHAUSTED, missing + "; run the pod on the node that has it");
   }
 
   private Pool pool(String name) throws StorageSystemException, IOException {

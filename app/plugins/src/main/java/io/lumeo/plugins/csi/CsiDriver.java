@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// The CSI driver for one storage system: its identity, and the state that its services share.
 /// Thread-safe.
@@ -39,12 +40,20 @@ public final class CsiDriver {
   final boolean shared;
   final AttachmentService attachments;
   final ProvisioningService storage;
+  final @Nullable ClaimRedirector claims;
 
   /// Creates a driver.
   ///
   /// @param shared whether every node reaches the same system; otherwise volumes stay on `node`
+  /// @param kubernetes null if the driver has no service account
   public CsiDriver(
-      String name, String version, String node, boolean shared, AttachmentService attachments) {
+      String name,
+      String version,
+      String node,
+      boolean shared,
+      AttachmentService attachments,
+      @Nullable KubernetesApi kubernetes) {
+    this.claims = kubernetes == null ? null : new ClaimRedirector(kubernetes, name + "/node");
     this.name = name;
     this.version = version;
     this.node = node;
@@ -108,11 +117,24 @@ public final class CsiDriver {
             "GetPluginCapabilities",
             empty,
             _ -> capabilities(services).toBuilder().addCapabilities(online).build())
-        // Restarting the driver would not help a storage system that is down.
         .unary(
             "Probe",
             empty,
-            _ -> Csi.ProbeResponse.newBuilder().setReady(BoolValue.of(true)).build());
+            _ -> Csi.ProbeResponse.newBuilder().setReady(BoolValue.of(isReady())).build());
+  }
+
+  /// A sidecar gives up its lease while its driver is not ready, so that one on another node takes
+  /// over. No other node can help with local volumes.
+  private boolean isReady() {
+    try {
+      if (shared) {
+        var _ = storage.list();
+      }
+      return true;
+    } catch (StorageSystemException | IOException e) {
+      attachments.context().warn("the driver is not ready: " + e.getMessage());
+      return false;
+    }
   }
 
   static Csi.Capabilities capabilities(List<Integer> types) {

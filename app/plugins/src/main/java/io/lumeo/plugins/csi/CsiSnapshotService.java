@@ -23,7 +23,7 @@ import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 
 /// The snapshot methods of CSI's Controller service, and the GroupController and SnapshotMetadata
-/// services. A snapshot's ID is its UUID. Snapshots are crash-consistent: nothing is frozen.
+/// services. A snapshot's ID is its UUID. A mounted volume is frozen on its node.
 record CsiSnapshotService(CsiDriver driver) {
   private static final int CREATE_DELETE_GET_VOLUME_GROUP_SNAPSHOT = 1;
   private static final int MAX_RANGES_PER_RESPONSE = 4096;

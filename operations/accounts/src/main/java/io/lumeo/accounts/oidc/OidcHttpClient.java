@@ -3,23 +3,19 @@ package io.lumeo.accounts.oidc;
 import com.nimbusds.jose.util.JSONObjectUtils;
 import io.lumeo.accounts.oidc.OidcException.ProviderUnavailableException;
 import io.lumeo.http.HttpClient;
+import io.lumeo.http.TlsCertificateFiles;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
-import java.security.KeyStore;
-import java.security.cert.CertificateFactory;
 import java.text.ParseException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
 /// JSON requests to a provider, which may be slow, down or an impostor. Follows no redirects.
@@ -90,18 +86,9 @@ final class OidcHttpClient {
   }
 
   private static SSLContext sslContext(Path caCertificate) throws ProviderUnavailableException {
-    try (var in = Files.newInputStream(caCertificate)) {
-      var known = KeyStore.getInstance(KeyStore.getDefaultType());
-      known.load(null);
-      for (var one : CertificateFactory.getInstance("X.509").generateCertificates(in)) {
-        known.setCertificateEntry("authority-" + known.size(), one);
-      }
-      var trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-      trust.init(known);
-      var context = SSLContext.getInstance("TLS");
-      context.init(null, trust.getTrustManagers(), null);
-      return context;
-    } catch (IOException | GeneralSecurityException e) {
+    try {
+      return TlsCertificateFiles.trusting(caCertificate);
+    } catch (IOException e) {
       throw new ProviderUnavailableException(
           "cannot read the CA certificate of the OpenID provider", e);
     }

@@ -4,19 +4,25 @@ import static io.lumeo.compatibility.containers.CsiClient.assertFails;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.Empty;
 import io.grpc.Status.Code;
 import io.lumeo.block.holder.HolderLifetime;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.compatibility.containers.ClaimMatrix;
 import io.lumeo.compatibility.containers.CsiClient;
 import io.lumeo.compatibility.containers.PluginProcess;
+import io.lumeo.grpc.generated.Csi;
 import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.rig.Launcher;
+import io.lumeo.testing.rig.PrivateMountNamespace;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -122,6 +128,54 @@ class CsiOnClusterIT {
       new ClaimMatrix(
               csi, Map.of("replicas", "3", "min-replicas", "2", "thick", "false"), "gateway-2")
           .check();
+      assertThat(
+              new ClaimMatrix(csi, Map.of(), "gateway-2")
+                  .checkClasses(
+                      List.of(
+                          Map.of("replicas", "2", "max-iops", "5000"), Map.of("thick", "true"))))
+          .isZero();
+      checkFreezeOnTheHoldersNode(csi, directory);
+
+      assertThat(isReady(csi)).isTrue();
+      cluster.kill("master-1");
+      assertThat(isReady(csi)).as("the sidecars must give up their leases").isFalse();
     }
+  }
+
+  /// The command sees no attachment of its own, like the snapshotter on another node.
+  private static void checkFreezeOnTheHoldersNode(CsiClient csi, Path cluster) throws IOException {
+    var volume = csi.create(CsiClient.request("files", 16));
+    csi.attach(volume, "gateway-2");
+    try {
+      Files.writeString(
+          csi.publish(volume, CsiClient.fileSystem("ext4")).resolve("f"), "never synced");
+      var script =
+          """
+          mount -t tmpfs none /run
+          "$0" snapshot create files s 2>&1
+          "$0" snapshot mount files@s /run/s
+          cat /run/s/f
+          "$0" volume umount /run/s
+          """;
+      var result =
+          ExternalTool.of(PrivateMountNamespace.with("--pid", "--mount-proc", "--kill-child"))
+              .with("LUMEO_DIR", cluster.toString())
+              .run("sh", "-ec", script, Launcher.path());
+      assertThat(result.expectSuccess().stdout())
+          .contains("never synced")
+          .doesNotContain("crash-consistent");
+    } finally {
+      csi.release(volume);
+    }
+  }
+
+  private static boolean isReady(CsiClient csi) {
+    return csi.grpc
+        .call(
+            "csi.v1.Identity/Probe",
+            Empty.getDefaultInstance(),
+            Csi.ProbeResponse.getDefaultInstance())
+        .getReady()
+        .getValue();
   }
 }

@@ -138,6 +138,15 @@ class CsiDriverIT {
   @Test
   void everyClaimIsUsableAndShowsItsName() {
     new ClaimMatrix(csi, Map.of("tags", "gold", "overcommit", "20"), "").check();
+  }
+
+  @Test
+  void copyIntoAnotherClassIsUsableOrRefused() {
+    var variants =
+        List.of(Map.of("max-iops", "5000", "max-bandwidth", "500M"), Map.of("encrypted", "true"));
+    assertThat(new ClaimMatrix(csi, Map.of(), "").checkClasses(variants))
+        .as("copies that would change the encryption")
+        .isEqualTo(4);
 
     csi.create(
         request("named", 16)

@@ -2,13 +2,17 @@ package io.lumeo.compatibility.containers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.grpc.generated.Csi;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.RepositoryPaths;
 import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.rig.Launcher;
 import io.lumeo.testing.rig.PrivateMountNamespace;
+import java.io.IOException;
 import java.net.URISyntaxException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -22,7 +26,26 @@ class KubernetesIT {
   @TempDir private Path scratch;
 
   @Test
-  void statefulSetWritesToAVolume() throws URISyntaxException {
+  void statefulSetWritesToAVolume() throws URISyntaxException, IOException {
+    var request =
+        CsiClient.request("clone", 1024)
+            .putParameters("csi.storage.k8s.io/pvc/namespace", "default")
+            .putParameters("csi.storage.k8s.io/pvc/name", "clone")
+            .setVolumeContentSource(
+                Csi.VolumeContentSource.newBuilder().setVolume(CsiClient.id("elsewhere")))
+            .setAccessibilityRequirements(
+                Csi.TopologyRequirement.newBuilder()
+                    .addRequisite(
+                        Csi.Topology.newBuilder().putSegments("csi.lumeo.io/node", "node")))
+            .build()
+            .toByteArray();
+    Files.write(
+        scratch.resolve("clone.grpc"),
+        ByteBuffer.allocate(5 + request.length)
+            .put((byte) 0)
+            .putInt(request.length)
+            .put(request)
+            .array());
     var fetch =
         ExternalTool.of(
             List.of(RepositoryPaths.path(Path.of("quality/rig/fetch-tools")).toString()));
