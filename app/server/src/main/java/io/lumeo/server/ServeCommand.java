@@ -7,6 +7,7 @@ import io.lumeo.cli.pools.PoolFormatOptions;
 import io.lumeo.configuration.settings.ListenAddress;
 import io.lumeo.configuration.settings.ServerSettings;
 import io.lumeo.configuration.settings.ServerSettings.ServedPool;
+import io.lumeo.host.HostDaemon;
 import io.lumeo.nbd.SocketAddressFormatter;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.client.RunningServerInfo;
@@ -63,6 +64,7 @@ final class ServeCommand implements Callable<Integer> {
     try (var server = start(read.server(), read.state(), operations);
         var _ = HeapTrimmer.start(LumeoServer.HEAP_CHECK_INTERVAL)) {
       stop.arm(); // a signal may follow the first output immediately
+      HostDaemon.startIfNeeded();
       server.warnings().forEach(console::warn);
       print("the console and the API: " + address(server, read.server()));
       server

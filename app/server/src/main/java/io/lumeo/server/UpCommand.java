@@ -8,6 +8,7 @@ import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.PoolFileOptions;
 import io.lumeo.cli.PoolLocationOptions;
 import io.lumeo.cli.pools.PoolFormatOptions;
+import io.lumeo.host.HostDaemon;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.environment.PoolDirectoryLocator;
 import io.lumeo.service.environment.ProcessEnvironment;
@@ -77,6 +78,7 @@ final class UpCommand implements Callable<Integer> {
         var server = LumeoServer.start(options(), this::openOperations);
         var _ = HeapTrimmer.start(LumeoServer.HEAP_CHECK_INTERVAL)) {
       stop.arm(); // a signal may follow the first output immediately
+      HostDaemon.startIfNeeded();
       if (log != null) {
         open(log);
       }

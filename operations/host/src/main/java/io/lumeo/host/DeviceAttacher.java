@@ -69,6 +69,9 @@ public final class DeviceAttacher {
   /// A file that exists once the I/O of the device has been failed on purpose.
   private static final String ABORTED = "aborted";
 
+  /// A file that exists from the restart of a proxy until its device is connected to it.
+  private static final String RESUMING = "resuming";
+
   final KernelDevices kernel;
   final HostServices services;
   private final Path root;
@@ -229,7 +232,9 @@ public final class DeviceAttacher {
   }
 
   boolean hasLostProxy(Attachment attachment) throws IOException {
-    return !attachment.isDirect() && !proxy(directory(attachment.id())).isRunning();
+    var directory = directory(attachment.id());
+    return !attachment.isDirect()
+        && (Files.exists(directory.resolve(RESUMING)) || !proxy(directory).isRunning());
   }
 
   /// The lock file of [FrozenFileSystem].
@@ -605,14 +610,12 @@ public final class DeviceAttacher {
     if (!KernelDevices.isNbd(device) || isAborted(attachment)) {
       return !hasLostProxy(attachment);
     }
-    if (!proxy.isRunning()) {
+    if (hasLostProxy(attachment)) {
+      mark(directory, RESUMING);
+      proxy.kill(); // an interrupted start may have left one without an export
       proxy.startNbd(attachment);
-    }
-    try {
       kernel.reconnect(device, proxy.socket(), directory.toString());
-    } catch (IOException e) {
-      proxy.kill(); // so that recovery tries again
-      throw e;
+      Files.delete(directory.resolve(RESUMING));
     }
     return true;
   }

@@ -1,5 +1,6 @@
 package io.lumeo.host;
 
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.DeferredInterrupt;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -67,6 +68,18 @@ public final class HostDaemon {
   public static HostDaemon create(StopCondition stop) throws IOException {
     VolumeMounter.requireRoot();
     return new HostDaemon(DeviceAttacher.SYSTEM, LocalAttachmentController.SYSTEM, DIRECTORY, stop);
+  }
+
+  /// Starts a daemon on demand if the caller is root and attachments have none, as after an
+  /// upgrade. A failure is logged.
+  public static void startIfNeeded() {
+    try {
+      if (TrustedDirectory.callerIsRoot()) {
+        var _ = DeviceAttacher.SYSTEM.list(_ -> true);
+      }
+    } catch (IOException e) {
+      LOG.log(System.Logger.Level.WARNING, "cannot list the attachments: {0}", e.getMessage());
+    }
   }
 
   /// Runs as the root helper until it is stopped, and then leaves any attachments to a daemon on

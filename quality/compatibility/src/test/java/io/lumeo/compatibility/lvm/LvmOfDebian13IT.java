@@ -55,6 +55,8 @@ class LvmOfDebian13IT {
               Change.CreateSnapshots.class,
               Change.ShrinkVolume.class,
               Change.SetQuota.class,
+              Change.SetGrants.class,
+              Change.SetIoLimits.class,
               Change.SetVolumeOptions.class,
               Change.SetPoolOptions.class,
               Change.ClearErrors.class,

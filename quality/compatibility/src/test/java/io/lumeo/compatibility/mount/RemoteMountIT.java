@@ -72,10 +72,10 @@ class RemoteMountIT {
   @Test
   void mountIsProtectedThroughARestartAndFencedByATakeover() throws IOException {
     mountPoolVolume();
-    assertThat(
-            sh(
-                "echo kept >one/f; sync -f one; server snapshot create v s 2>&1; server volume list"))
-        .contains("only crash-consistent", "attached by web@");
+    assertThat(sh("echo kept >one/f; server snapshot create v s 2>&1; server volume list"))
+        .contains("attached by web@")
+        .doesNotContain("crash-consistent");
+    sh("server snapshot mount v@s two; grep -x kept two/f; server volume umount ./two");
 
     server.kill();
     sh("refused 'attached by web@' server snapshot rollback v@s -y");
@@ -94,6 +94,35 @@ class RemoteMountIT {
         server snapshot rollback v@s -y
         """);
     assertThat(server.output()).contains("'v' is attached by web@");
+  }
+
+  /// As under libvirt, QEMU has no keepalive. The server's kernel acknowledges a request, and then
+  /// forgets the connection without a word.
+  @Test
+  void guestNoticesAServerThatLostPower() throws IOException {
+    startServer();
+    sh(
+        """
+        server volume grant vol0 --client vm --credentials vm
+        mkfifo commands; exec 3<>commands
+        on c qemu-io --object tls-creds-x509,id=tls,endpoint=client,dir=vm --image-opts \\
+          driver=nbd,host=192.0.2.1,export=reconnect/vol0,tls-creds=tls,reconnect-delay=600 <&3 >guest 2>&1 &
+        echo 'write -P 7 0 4k' >&3
+        until grep wrote guest; do sleep 0.2; done
+        kill -STOP %1$d
+        echo 'read -P 7 0 4k' >&3
+        until on s ss -Htn state established | grep '^[1-9]' && on c ss -Htn state established | grep '^0 *0 '; do sleep 0.2; done
+        link -A; kill -KILL %1$d
+        while on s ss -Htn state established | grep 10809; do sleep 0.2; done
+        link -D
+        """
+            .formatted(server.pid()));
+
+    startServer();
+
+    assertThat(sh("until grep 'read ' guest; do sleep 0.2; done; cat guest"))
+        .contains("read 4096/4096")
+        .doesNotContain("failed");
   }
 
   @Test

@@ -19,7 +19,9 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -32,8 +34,23 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("host")
 @Tag("service")
 class MountedVolumeFaultsIT {
+  private static ExternalTool.Background helper;
+
   @TempDir private Path scratch;
   private LumeoUpProcess server;
+
+  /// A command in this process cannot start the daemon on demand.
+  @BeforeAll
+  static void startDaemon(@TempDir Path directory) {
+    helper = LumeoUpProcess.brief().start("helper", "--socket", directory.resolve("socket"));
+  }
+
+  /// Unlike a kill, this leaves a daemon for the mounts of other tests.
+  @AfterAll
+  static void stopDaemon() {
+    ProcessHandle.of(helper.pid()).ifPresent(ProcessHandle::destroy);
+    assertThat(helper.awaitEnd()).as(helper::output).isZero();
+  }
 
   @BeforeEach
   void mount() {

@@ -148,6 +148,30 @@ class VolumeHoldersIT {
     }
   }
 
+  /// nbdkit serves its disk under any export name.
+  @Test
+  void aRedirectedSocketGivesAMountNoAccessToAnotherProgram() throws IOException {
+    var device = lumeo("volume attach vol0").expectSuccess().stdout().strip();
+    try {
+      server.stop();
+      try (var reader =
+          ExternalTool.named("dd")
+              .start(
+                  "if=" + device, "of=/dev/null", "bs=4k", "skip=999", "count=1", "iflag=direct")) {
+        try (var victim =
+            ExternalTool.named("nbdkit").start("-fv", "-U", socket().getPath(), "memory", "1T")) {
+          victim.await(
+              () -> victim.output().contains("NBD_CMD_DISC") || victim.output().contains("pread"));
+          assertThat(victim.output()).doesNotContain("pread");
+        }
+        server = server.restart();
+        assertThat(reader.awaitEnd()).as(reader::output).isZero();
+      }
+    } finally {
+      lumeo("volume detach --force " + device).expectSuccess();
+    }
+  }
+
   /// Sends `NBD_OPT_INFO` and `NBD_OPT_ABORT`.
   private void query(String export) throws IOException {
     var name = export.getBytes(StandardCharsets.UTF_8);

@@ -1,0 +1,277 @@
+package io.lumeo.nbd.writer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.block.BlockDevice;
+import io.lumeo.block.MemoryDevice;
+import io.lumeo.block.StorageException;
+import io.lumeo.block.holder.HolderLifetime;
+import io.lumeo.block.holder.VolumeHolder;
+import io.lumeo.block.holder.VolumeHolder.Access;
+import io.lumeo.block.holder.VolumeHolder.HolderRequest;
+import io.lumeo.block.holder.VolumeHolders;
+import io.lumeo.nbd.GatedDevice;
+import io.lumeo.nbd.NbdContentId;
+import io.lumeo.nbd.NbdExport;
+import io.lumeo.nbd.NbdExportName;
+import io.lumeo.nbd.NbdHolderStore;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Test;
+
+/// The cases with concurrent requests or timing, which the sequential `HolderModelTest` cannot
+/// reach.
+class HolderRegistryTest {
+  private static final String VOLUME = "v";
+  private static final int UNGATED_OFFSET = 4096;
+
+  private final MemoryDevice memory = new MemoryDevice(8192);
+  private final GatedDevice gated = new GatedDevice(memory);
+  private final AtomicReference<VolumeHolders> stored = new AtomicReference<>(VolumeHolders.NONE);
+  private final List<String> disconnected = new ArrayList<>();
+  private final Storage storage = new Storage();
+  private final HolderRegistry registry = new HolderRegistry(storage, Duration.ofMillis(100));
+
+  private final class Storage implements NbdHolderStore, NbdExport {
+    int failingChanges;
+    int busyLeases;
+    boolean isReplicated = true;
+
+    @Override
+    public String gateway() {
+      return "";
+    }
+
+    @Override
+    public Map<String, VolumeHolders> list() {
+      return Map.of(VOLUME, holders());
+    }
+
+    @Override
+    public VolumeHolders read(String uuid) {
+      return holders();
+    }
+
+    @Override
+    public boolean replace(String uuid, VolumeHolders expected, VolumeHolders next, boolean forced)
+        throws IOException {
+      if (failingChanges-- > 0) {
+        throw new StoreUnavailableException(new IOException("no leader"));
+      }
+      return stored.compareAndSet(expected, next);
+    }
+
+    @Override
+    public void acquireLease() throws IOException {
+      if (busyLeases-- > 0) {
+        throw new StorageException.Busy("another gateway has the lease");
+      }
+    }
+
+    @Override
+    public String name() {
+      return VOLUME;
+    }
+
+    @Override
+    public BlockDevice device() {
+      return gated;
+    }
+
+    @Override
+    public Optional<NbdContentId> contentId() {
+      return Optional.of(new NbdContentId(VOLUME, 0));
+    }
+
+    @Override
+    public VolumeHolders holders() {
+      return stored.get();
+    }
+
+    @Override
+    public boolean isReplicated() {
+      return isReplicated;
+    }
+
+    @Override
+    public void close() {}
+  }
+
+  @Test
+  void successorWaitsForTheWriteInFlight() throws Exception {
+    attach("old", "one", Access.WRITER);
+    var late = new FutureTask<>(() -> write(connect("one", "#old"), 0, 1));
+    Thread.startVirtualThread(late);
+    gated.awaitWaiting(1);
+    registry.attach(storage, holder("new", Access.WRITER, null), peer("two"), true);
+
+    var next = new FutureTask<>(() -> write(connect("two", "#new"), UNGATED_OFFSET, 2));
+    var successor = Thread.ofPlatform().start(next);
+    await().until(() -> next.isDone() || successor.getState() == Thread.State.TIMED_WAITING);
+    assertThat(next).isNotDone();
+
+    gated.release(1);
+    assertThat(List.of(late.get(), next.get())).containsOnly(true);
+  }
+
+  @Test
+  void lateWriteOnAnOlderConnectionIsRefused() throws IOException {
+    attach("id", "one", Access.WRITER);
+    var older = connect("one", "#id");
+
+    assertThat(write(connect("one", "#id"))).isTrue();
+    assertThat(write(older)).isFalse();
+  }
+
+  @Test
+  void rebootedMachineReplacesItsAttachmentButACloneDoesNot() throws IOException {
+    attach("first", "one", Access.WRITER);
+    var halfOpen = connect("one", "#first");
+
+    assertThatThrownBy(() -> attach("clone", "two", Access.WRITER))
+        .isInstanceOf(StorageException.Busy.class);
+    attach("rebooted", "one", Access.WRITER);
+
+    assertThat(write(halfOpen)).isFalse();
+    assertThat(write(connect("one", "#rebooted"))).isTrue();
+  }
+
+  @Test
+  void poolFlushesEachWriteOfARemoteClient() throws Exception {
+    storage.isReplicated = false;
+    var writing = new FutureTask<>(() -> write(connect("one", "")));
+    Thread.startVirtualThread(writing);
+
+    gated.awaitWaiting(1);
+    gated.release(1);
+
+    assertThat(writing.get()).isTrue();
+  }
+
+  @Test
+  void readersAreLimitedButDoNotBlockAWriter() throws IOException {
+    assertThatThrownBy(
+            () -> {
+              for (int i = 0; i < 100; i++) {
+                attach("r" + i, "one", Access.READER);
+              }
+            })
+        .hasMessageContaining("too often");
+
+    attach("w", "one", Access.WRITER);
+    assertThat(write(connect("one", "#w"))).isTrue();
+  }
+
+  @Test
+  void firstWriteAtAnotherGatewayWaitsForTheLeaseAndTheMasters() throws IOException {
+    stored.set(
+        VolumeHolders.NONE.open(VOLUME, peer("one").asGuest(Access.WRITER, "other"), Set.of()));
+    var guest = connect("one", "");
+    storage.busyLeases = 1;
+    storage.failingChanges = 2;
+
+    assertThat(write(guest)).isTrue();
+    assertThat(storage.failingChanges).isNegative();
+  }
+
+  @Test
+  void attachmentThroughATunnelDoesNotEndWithTheBootOfAnotherMachine() throws IOException {
+    var loopback =
+        new NbdPeer(VolumeHolder.LOCAL, "here", NbdPeer.Trust.OWNER, null, null, () -> {});
+    registry.attach(
+        storage,
+        holder("id", Access.WRITER, new HolderLifetime("another boot", 1, 0, 0, "/gone")),
+        loopback,
+        false);
+
+    registry.sweep();
+
+    assertThat(stored.get().find("id")).isPresent();
+  }
+
+  /// A gateway may learn of the request before it learns the size.
+  @Test
+  void guestIsDisconnectedOnlyOnRequestAndForALargerSize() throws IOException {
+    try (var _ = connect("one", "")) {
+      request(HolderRequest.RECONNECT);
+      request(HolderRequest.NONE);
+      memory.extend(16384);
+      registry.sweep();
+      assertThat(disconnected).isEmpty();
+      request(HolderRequest.RECONNECT);
+    }
+    try (var _ = connect("one", "")) {
+      registry.sweep();
+    }
+    assertThat(disconnected).containsExactly("one");
+  }
+
+  @Test
+  void onlyTheHolderConfirmsAFreezeAndOnlyWhileItIsWanted() throws IOException {
+    attach("id", "one", Access.WRITER);
+    registry.answerFreeze(VOLUME, "id", peer("one"), true);
+    assertThat(stored.get().entries())
+        .map(VolumeHolder::request)
+        .containsExactly(HolderRequest.NONE);
+
+    request(HolderRequest.FREEZE);
+    registry.answerFreeze(
+        VOLUME,
+        "id",
+        new NbdPeer("stranger", "one", NbdPeer.Trust.REMOTE, null, null, () -> {}),
+        false);
+    registry.answerFreeze(VOLUME, "id", peer("one"), true);
+
+    assertThat(stored.get().entries())
+        .map(VolumeHolder::request)
+        .containsExactly(HolderRequest.FROZEN);
+  }
+
+  private void request(HolderRequest request) {
+    stored.updateAndGet(holders -> holders.request(_ -> true, request));
+    registry.sweep();
+  }
+
+  private void attach(String id, String address, Access access) throws IOException {
+    registry.attach(storage, holder(id, access, null), peer(address), false);
+  }
+
+  private static VolumeHolder holder(String id, Access access, HolderLifetime lifetime) {
+    return new VolumeHolder(
+        id, VolumeHolder.Kind.ATTACHMENT, access, "", "host", "machine", "", lifetime);
+  }
+
+  private NbdPeer peer(String address) {
+    return new NbdPeer(
+        "web", address, NbdPeer.Trust.REMOTE, null, null, () -> disconnected.add(address));
+  }
+
+  /// @param suffix empty for a guest
+  private HolderConnection connect(String address, String suffix) throws IOException {
+    return registry.connect(
+        storage, NbdExportName.parse("reconnect/v" + suffix), suffix.isEmpty(), peer(address));
+  }
+
+  private static boolean write(BlockDevice device) throws IOException {
+    return write(device, UNGATED_OFFSET, 1);
+  }
+
+  private static boolean write(BlockDevice device, long offset, int value) throws IOException {
+    try {
+      device.write(offset, MemorySegment.ofArray(new byte[] {(byte) value}));
+      return true;
+    } catch (StorageException.Denied _) {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,173 @@
+package io.lumeo.host;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.block.holder.VolumeHolder.HolderRequest;
+import io.lumeo.testing.SeededTest;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class AttachmentSupervisorTest {
+  private static final List<String> VOLUMES = List.of("a", "b", "c");
+
+  @TempDir private Path directory;
+  private SimulatedDevices host;
+  private AttachmentSupervisor supervisor;
+
+  @BeforeEach
+  void start() {
+    host = new SimulatedDevices(directory);
+    restart();
+  }
+
+  /// Commands and the daemon fail or are killed at any step. [SimulatedDevices] checks that no
+  /// device is harmed, and a new daemon must then repair everything.
+  @SeededTest(seeds = 40)
+  void everyDeviceIsServedAndNothingElseRemains(Random random) throws IOException {
+    host.hasNbd = random.nextInt(4) > 0;
+    for (int round = 0; round < 8; round++) {
+      for (int step = 0; step < 10; step++) {
+        host.stepsUntilFault = random.nextInt(12);
+        host.faultKills = random.nextBoolean();
+        host.isReachable = random.nextInt(6) > 0;
+        act(random, VOLUMES.get(random.nextInt(VOLUMES.size())));
+      }
+      host.stepsUntilFault = -1;
+      host.isReachable = true;
+      restart();
+      supervisor.tick();
+
+      assertThat(host.proxies).isSubsetOf(host.devices.keySet());
+      assertThat(host.holders).hasSameSizeAs(host.devices.keySet());
+      assertThat(host.attacher.records(_ -> true)).hasSameSizeAs(host.holders);
+      assertThat(host.devices.values())
+          .as("devices whose I/O waits")
+          .noneMatch(it -> host.hasNbd && !it.isConnected && !it.isAborted);
+    }
+    for (var id : VOLUMES) {
+      host.unmount(id);
+      host.attacher.detach(id);
+    }
+    assertThat(supervisor.tick()).isFalse();
+    assertThat(host.attacher.root()).isEmptyDirectory();
+  }
+
+  private void act(Random random, String id) throws IOException {
+    try {
+      switch (random.nextInt(12)) {
+        case 0, 1, 2 -> host.mount(id);
+        case 3, 4 -> host.unmount(id);
+        case 5 -> host.attacher.detach(id);
+        case 6 -> host.attacher.abort(id);
+        case 7, 8 -> {
+          host.killProxy(host.attacher.directory(id));
+          restart();
+          supervisor.tick();
+        }
+        default -> supervisor.tick();
+      }
+    } catch (StorageException | SimulatedDevices.Killed _) {
+      restart();
+    }
+  }
+
+  @Test
+  void hungCheckIsNotRepeatedAndDelaysNoOther() throws IOException {
+    var started = new ArrayList<Runnable>();
+    supervisor = new AttachmentSupervisor(host.attacher, host, started::add);
+    host.mount("a");
+    supervisor.tick();
+    started.clear();
+    tickFor(Duration.ofSeconds(10));
+    assertThat(started).isEmpty();
+
+    host.unmount("a");
+    supervisor.tick();
+    started.forEach(Runnable::run);
+
+    assertThat(host.holders).isEmpty();
+  }
+
+  @Test
+  void attachmentOfAnotherNamespaceIsLeftToItsDaemon() throws IOException {
+    host.mount("a");
+    host.unmount("a");
+    host.namespace = "other";
+
+    assertThat(supervisor.tick()).isFalse();
+    assertThat(host.proxies).hasSize(1);
+  }
+
+  @Test
+  void growthIsFollowedOnce() throws IOException {
+    host.mount("a");
+    host.sizeBytes = 512;
+
+    tickFor(Duration.ofSeconds(20));
+
+    assertThat(host.calls).containsExactly("grow 512 false", "grow 512 true");
+  }
+
+  @Test
+  void revocationFailsTheIoButAnOutageDoesNot() throws IOException {
+    host.mount("a");
+    host.isReachable = false;
+    tickFor(Duration.ofSeconds(20));
+    assertThat(host.find("a").orElseThrow().isAborted).isFalse();
+
+    host.isReachable = true;
+    host.isGranted = false;
+    tickFor(Duration.ofSeconds(20));
+
+    assertThat(host.find("a").orElseThrow().isAborted).isTrue();
+    assertThat(host.proxies).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void freezeEndsWithItsRequestOrItsServer(boolean isWithdrawn) throws IOException {
+    host.mount("a");
+    host.request = HolderRequest.FREEZE;
+    host.whenFrozen =
+        () -> {
+          host.calls.add("snapshot");
+          host.request = isWithdrawn ? HolderRequest.NONE : host.request;
+          host.isReachable = isWithdrawn;
+        };
+
+    tickFor(Duration.ofSeconds(10));
+
+    assertThat(host.calls).containsExactly("freeze", "snapshot", "thaw");
+  }
+
+  @Test
+  void impossibleFreezeIsDeclined() throws IOException {
+    host.mount("a");
+    host.canFreeze = false;
+    host.request = HolderRequest.FREEZE;
+
+    supervisor.tick();
+
+    assertThat(host.request).isEqualTo(HolderRequest.NONE);
+  }
+
+  private void restart() {
+    supervisor = new AttachmentSupervisor(host.attacher, host, Runnable::run);
+  }
+
+  private void tickFor(Duration time) throws IOException {
+    for (int i = 0; i < time.dividedBy(AttachmentSupervisor.INTERVAL); i++) {
+      supervisor.tick();
+    }
+  }
+}

@@ -1,0 +1,327 @@
+package io.lumeo.host;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.block.holder.VolumeHolder.HolderRequest;
+import io.lumeo.nbd.NbdControlRequest;
+import io.lumeo.nbd.NbdControlRequest.Operation;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+
+/// A kernel, proxies and a remote server in memory. It fails the test if a device loses its proxy
+/// or its holder by an orderly step. Not thread-safe.
+final class SimulatedDevices implements KernelDevices, HostServices, AttachmentController {
+  /// The death of the calling process.
+  static final class Killed extends Error {
+    private static final long serialVersionUID = 1;
+  }
+
+  static final class Device {
+    final Path path;
+    boolean isMounted;
+    boolean isRemovedOnClose;
+    boolean isConnected = true;
+    boolean isAborted;
+
+    Device(Path path) {
+      this.path = path;
+    }
+  }
+
+  /// By the directories of their attachments.
+  final Map<Path, Device> devices = new TreeMap<>();
+
+  final Set<Path> proxies = new TreeSet<>();
+  final Set<String> holders = new TreeSet<>();
+  final List<String> calls = new ArrayList<>();
+  final DeviceAttacher attacher;
+
+  boolean hasNbd = true;
+  boolean isReachable = true;
+  boolean isGranted = true;
+  boolean canFreeze = true;
+  long sizeBytes;
+  HolderRequest request = HolderRequest.NONE;
+  Runnable whenFrozen = () -> {};
+  String namespace = "own";
+  int daemonStarts;
+
+  /// The number of steps that succeed before one fails or is killed; negative for all.
+  int stepsUntilFault = -1;
+
+  boolean faultKills;
+
+  private final Map<Path, String> claims = new HashMap<>();
+
+  SimulatedDevices(Path directory) {
+    attacher = new DeviceAttacher(directory.resolve("attachments"), this, this, Duration.ZERO);
+  }
+
+  /// As [VolumeMounter#mount].
+  void mount(String id) throws IOException {
+    var attachment =
+        new Attachment(
+            id,
+            id,
+            null,
+            null,
+            null,
+            Attachment.Purpose.MOUNT,
+            VolumeSource.of(new RemoteVolume("server", 1, id, "/", false, 0, null), false));
+    var device = attacher.attach(attachment);
+    device(device).isMounted = true;
+    attacher.detachWhenUnused(attachment, device);
+  }
+
+  /// A plain `umount`.
+  void unmount(String id) {
+    find(id).ifPresent(device -> device.isMounted = false);
+    removeClosed();
+  }
+
+  Optional<Device> find(String id) {
+    return Optional.ofNullable(devices.get(attacher.directory(id)));
+  }
+
+  void killProxy(Path directory) {
+    proxies.remove(directory);
+    Optional.ofNullable(devices.get(directory)).ifPresent(device -> device.isConnected = false);
+  }
+
+  private void step() throws IOException {
+    if (stepsUntilFault-- == 0) {
+      if (faultKills) {
+        throw new Killed();
+      }
+      throw new StorageException.Failed("injected");
+    }
+  }
+
+  private void reachServer() throws IOException {
+    step();
+    if (!isReachable) {
+      throw new StorageException.Failed("unreachable");
+    }
+  }
+
+  private Device device(Path path) {
+    return devices.values().stream().filter(it -> it.path.equals(path)).findFirst().orElseThrow();
+  }
+
+  private void removeClosed() {
+    devices.values().removeIf(device -> device.isRemovedOnClose && !device.isMounted);
+  }
+
+  /// Reuses the lowest free number, as Linux does.
+  private Path create(String prefix, Path directory) throws IOException {
+    step();
+    var used = devices.values().stream().map(it -> it.path).toList();
+    var path =
+        IntStream.iterate(0, i -> i + 1)
+            .mapToObj(i -> Path.of(prefix + i))
+            .filter(it -> !used.contains(it))
+            .findFirst()
+            .orElseThrow();
+    assertThat(holders).contains(claims.get(directory));
+    assertThat(devices.put(directory, new Device(path))).as("a second device").isNull();
+    return path;
+  }
+
+  @Override
+  public Map<String, Path> byBackend() throws IOException {
+    step();
+    var all = new HashMap<String, Path>();
+    devices.forEach((directory, device) ->
+        all.put(
+            (KernelDevices.isNbd(device.path) ? directory : proxy(directory).file()).toString(),
+            device.path));
+    return all;
+  }
+
+  @Override
+  public boolean enableNbd() {
+    return hasNbd;
+  }
+
+  @Override
+  public Path createNbd(Path socket, String name, boolean readOnly) throws IOException {
+    return create("/dev/nbd", Path.of(name));
+  }
+
+  @Override
+  public Path createLoop(Path file, boolean readOnly, boolean withPartitions) throws IOException {
+    return create("/dev/loop", file.getParent());
+  }
+
+  @Override
+  public void reconnect(Path path, Path socket, String name) throws IOException {
+    step();
+    assertThat(device(path)).isSameAs(devices.get(Path.of(name)));
+    if (device(path).isAborted) {
+      throw new StorageException.Failed("not configured");
+    }
+    device(path).isConnected = proxies.contains(Path.of(name));
+  }
+
+  @Override
+  public void disconnect(Path path) throws IOException {
+    step();
+    device(path).isAborted = true;
+    device(path).isRemovedOnClose = true;
+    removeClosed();
+  }
+
+  @Override
+  public void removeOnClose(Path path, String name) throws IOException {
+    step();
+    assertThat(device(path)).isSameAs(devices.get(Path.of(name)));
+    device(path).isRemovedOnClose = true;
+  }
+
+  @Override
+  public Closeable pin(Path device) {
+    return this::removeClosed;
+  }
+
+  @Override
+  public boolean isUnclaimed(Path path) {
+    return !device(path).isMounted;
+  }
+
+  @Override
+  public boolean completesRead(Path path) {
+    return device(path).isConnected && isGranted;
+  }
+
+  @Override
+  public VolumeProxy proxy(Path directory) {
+    return new SimulatedProxy(directory, this);
+  }
+
+  @Override
+  public void acquire(Attachment attachment, Path record) throws IOException {
+    reachServer();
+    holders.add(attachment.source().claim());
+    claims.put(attacher.directory(attachment.id()), attachment.source().claim());
+    step(); // the reply is lost
+  }
+
+  @Override
+  public NbdControlRequest.ControlReply request(Attachment attachment, Operation operation)
+      throws IOException {
+    reachServer();
+    if (!isGranted) {
+      throw new StorageException.NotFound("no access");
+    }
+    if (operation == Operation.RELEASE) {
+      assertThat(devices.keySet())
+          .as("the holders of devices")
+          .map(claims::get)
+          .doesNotContain(attachment.source().claim());
+      holders.remove(attachment.source().claim());
+    } else if (operation == Operation.THAWED) {
+      request = HolderRequest.NONE;
+    } else if (operation == Operation.FROZEN && request == HolderRequest.FREEZE) {
+      request = HolderRequest.FROZEN;
+      whenFrozen.run();
+    }
+    return new NbdControlRequest.ControlReply(attachment.id(), sizeBytes, request.wantsFreeze());
+  }
+
+  @Override
+  public void registerForShutdown(Attachment attachment) throws IOException {
+    step();
+  }
+
+  @Override
+  public String namespace() {
+    return namespace;
+  }
+
+  @Override
+  public void startDaemon() {
+    daemonStarts++;
+  }
+
+  @Override
+  public List<AttachmentStatus> list(Predicate<Attachment> selected) {
+    return List.of();
+  }
+
+  @Override
+  public Closeable freeze(String id) throws IOException {
+    if (!canFreeze) {
+      throw new StorageException.Unsupported("a raw device");
+    }
+    calls.add("freeze");
+    return () -> calls.add("thaw");
+  }
+
+  @Override
+  public void grow(String id, long newBytes, boolean fileSystem) {
+    calls.add("grow %d %b".formatted(newBytes, fileSystem));
+  }
+
+  @Override
+  public void trim(String id) {
+    calls.add("trim");
+  }
+
+  private record SimulatedProxy(Path directory, SimulatedDevices host) implements VolumeProxy {
+    @Override
+    public void startFuse(Attachment attachment) throws IOException {
+      startNbd(attachment);
+    }
+
+    @Override
+    public void startNbd(Attachment attachment) throws IOException {
+      host.reachServer();
+      assertThat(host.proxies.add(directory)).as("the only proxy").isTrue();
+    }
+
+    @Override
+    public boolean isRunning() {
+      return host.proxies.contains(directory);
+    }
+
+    @Override
+    public void resize(Attachment attachment, long sizeBytes) throws IOException {
+      host.reachServer();
+    }
+
+    @Override
+    public void reconnect(Attachment attachment) throws IOException {
+      host.reachServer();
+    }
+
+    @Override
+    public void shortenKeepalive() throws IOException {
+      host.step();
+    }
+
+    @Override
+    public void stop() throws IOException {
+      host.step();
+      assertThat(host.devices).as("devices that lose their proxy").doesNotContainKey(directory);
+      kill();
+    }
+
+    @Override
+    public void kill() {
+      host.killProxy(directory);
+    }
+  }
+}
