@@ -12,5 +12,5 @@ module io.lumeo.block {
   exports io.lumeo.block.linux to
       io.lumeo.cluster.erasure,
       io.lumeo.fuse,
-      io.lumeo.service;
+      io.lumeo.host;
 }
