@@ -2,9 +2,11 @@ package io.lumeo.compatibility.containers;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.MessageLite;
 import io.grpc.Status;
 import io.lumeo.grpc.GrpcTestClient;
 import io.lumeo.grpc.generated.Csi;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Map;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -37,6 +39,12 @@ public final class CsiClient implements AutoCloseable {
 
   public static Csi.Id id(String id) {
     return Csi.Id.newBuilder().setId(id).build();
+  }
+
+  /// The body of a gRPC request: a compression flag, the message's length, and the message.
+  public static byte[] frame(MessageLite request) {
+    var body = request.toByteArray();
+    return ByteBuffer.allocate(5 + body.length).put((byte) 0).putInt(body.length).put(body).array();
   }
 
   public static Csi.CreateVolumeRequest.Builder request(String name, long mib) {

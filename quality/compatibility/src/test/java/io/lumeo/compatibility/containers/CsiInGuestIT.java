@@ -8,7 +8,6 @@ import io.lumeo.grpc.generated.Csi;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.rig.Launcher;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Base64;
@@ -145,9 +144,7 @@ class CsiInGuestIT {
 
   /// A gRPC message has a prefix of five bytes: a compression flag and its length.
   private byte[] call(String method, MessageLite request) throws IOException {
-    var body = request.toByteArray();
-    var framed =
-        ByteBuffer.allocate(5 + body.length).put((byte) 0).putInt(body.length).put(body).array();
+    var framed = CsiClient.frame(request);
     var result =
         guest.rig.shell(
             """

@@ -11,7 +11,6 @@ import io.lumeo.testing.rig.Launcher;
 import io.lumeo.testing.rig.PrivateMountNamespace;
 import java.io.IOException;
 import java.net.URISyntaxException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -37,15 +36,8 @@ class KubernetesIT {
                 Csi.TopologyRequirement.newBuilder()
                     .addRequisite(
                         Csi.Topology.newBuilder().putSegments("csi.lumeo.io/node", "node")))
-            .build()
-            .toByteArray();
-    Files.write(
-        scratch.resolve("clone.grpc"),
-        ByteBuffer.allocate(5 + request.length)
-            .put((byte) 0)
-            .putInt(request.length)
-            .put(request)
-            .array());
+            .build();
+    Files.write(scratch.resolve("clone.grpc"), CsiClient.frame(request));
     var fetch =
         ExternalTool.of(
             List.of(RepositoryPaths.path(Path.of("quality/rig/fetch-tools")).toString()));

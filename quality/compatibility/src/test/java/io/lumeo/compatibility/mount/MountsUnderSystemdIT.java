@@ -2,24 +2,28 @@ package io.lumeo.compatibility.mount;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.compatibility.containers.CsiClient;
+import io.lumeo.grpc.generated.Csi;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.rig.UserModeLinuxGuest;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Boots a Debian machine that has a plain and an encrypted remote volume in its fstab. The server
-/// runs in the same guest, at an address that exists only while the network is online.
+/// Remote mounts, the CSI driver and the host daemon on a Debian machine. The server runs in the
+/// same guest, at an address that exists only while the network is online.
 @Nightly
 @Tag("host")
 @Tag("service")
 @Tag("bin")
-class RemoteMountAtBootIT {
+class MountsUnderSystemdIT {
   private static final Path ROOT = Path.of(System.getProperty("lumeo.root")).toAbsolutePath();
 
   private static final String INSTALL =
@@ -48,6 +52,7 @@ class RemoteMountAtBootIT {
       """;
 
   @TempDir private Path scratch;
+  private Path disk;
   private UserModeLinuxGuest guest;
 
   @AfterEach
@@ -57,15 +62,66 @@ class RemoteMountAtBootIT {
     }
   }
 
-  @Test
-  void volumeIsMountedAfterAPowerCutAndReleasedBeforeTheNetworkStops() {
+  @BeforeEach
+  void install() {
     script("packaging/dist", "--quick", "--deb", scratch);
-    var disk = scratch.resolve("root");
+    disk = scratch.resolve("root");
     ExternalTool.named("cp")
         .run("--sparse=always", script("quality/rig/fetch-tools", "debian"), disk)
         .expectSuccess();
     guest = UserModeLinuxGuest.bootSystemd(List.of(disk));
     shell(INSTALL);
+  }
+
+  /// A container runtime replaces a pod by killing its control group. The host's `curl` is the gRPC
+  /// client.
+  @Test
+  void mountsOutliveTheDriversPodTheDaemonAndTheirProxies() {
+    var uuid =
+        shell(
+                "lumeo volume create /srv/far:claim 64M --tag lumeo.blank >&2; lumeo volume show /srv/far:claim -o json | jq -r .uuid")
+            .strip();
+    var stage =
+        Csi.NodeStageRequest.newBuilder()
+            .setVolumeId(uuid)
+            .setStagingTargetPath("/srv/claim")
+            .setVolumeCapability(CsiClient.fileSystem("ext4"))
+            .build();
+    shell(
+        """
+        pod() { systemd-run --unit=$1 -p Type=notify -p KillSignal=KILL lumeo csi --dir /srv/far --endpoint unix:///run/csi.sock --node-id n; }
+        stage() {
+          echo %s | base64 -d | chroot /host curl -sv --http2-prior-knowledge --unix-socket /run/csi.sock --data-binary @- \\
+            -H content-type:application/grpc http://localhost/csi.v1.Node/NodeStageVolume 2>&1 | grep -a 'grpc-status: 0'
+        }
+        mount --bind /run /host/run; mount --make-private /host/run
+        pod old; stage
+        systemctl stop old
+        dd if=/dev/urandom of=/srv/claim/f bs=4k count=1 conv=fsync
+        pod new; stage; systemctl stop new
+        pkill -KILL -f 'Mai[n] helper|[q]emu-storage-daemon'
+        dd if=/srv/claim/f of=/dev/null bs=4k iflag=direct
+        """
+            .formatted(Base64.getEncoder().encodeToString(CsiClient.frame(stage))));
+
+    // The packaged helper takes over, with the restrictions of its unit.
+    assertThat(
+            shell(
+                """
+                systemctl start lumeo-helper
+                lumeo volume grant /srv/far:vol0 --client web --credentials /etc/web
+                lumeo volume mount nbds://192.0.2.1/vol0 /srv/v --credentials /etc/web --fs ext4
+                pkill -KILL -f '[q]emu-storage-daemon'
+                dd if=/dev/urandom of=/srv/v/f bs=4k count=1 conv=fsync
+                lumeo snapshot create /srv/far:vol0 s 2>&1
+                [ $(pgrep -fc 'Mai[n] helper') = 1 ]
+                journalctl -u lumeo-helper
+                """))
+        .doesNotContain("crash-consistent", "Operation not permitted", "EPERM");
+  }
+
+  @Test
+  void volumeIsMountedAfterAPowerCutAndReleasedBeforeTheNetworkStops() {
     shell(
         """
         lumeo volume grant /srv/far:vol0 --client web --credentials /etc/web
