@@ -15,9 +15,17 @@ public final class FileSystemFreeze {
   /// The argument vector that runs `program` while the file systems at these mount points are
   /// frozen.
   public static List<String> wrap(List<String> mountPoints, List<String> program) {
+    return wrap("required", mountPoints, program);
+  }
+
+  /// As [#wrap(List, List)], but a file system that does not support freezing is only flushed.
+  public static List<String> wrapIfSupported(List<String> mountPoints, List<String> program) {
+    return wrap("optional", mountPoints, program);
+  }
+
+  private static List<String> wrap(String mode, List<String> mountPoints, List<String> program) {
     var arguments = new ArrayList<String>();
-    mountPoints.forEach(
-        path -> arguments.addAll(List.of("setsid", "-f", "-w", "sh", "-c", SCRIPT, "sh", path)));
+    mountPoints.forEach(path -> arguments.addAll(List.of("sh", "-c", SCRIPT, mode, path)));
     arguments.addAll(program);
     return arguments;
   }

@@ -18,7 +18,8 @@ import java.util.concurrent.TimeUnit;
 /// next freeze thaws.
 public final class FrozenFileSystem {
   /// The program during which the file system is frozen.
-  private static final List<String> AWAIT_INPUT = List.of("sh", "-c", "echo frozen && exec cat");
+  private static final List<String> AWAIT_INPUT =
+      List.of("sh", "-c", "echo frozen && exec timeout \"$FREEZE_SECONDS\" cat");
 
   private final Process process;
   private final Duration timeout;

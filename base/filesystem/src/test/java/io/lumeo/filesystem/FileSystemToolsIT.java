@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -172,6 +173,14 @@ class FileSystemToolsIT {
   void freezeOfAKilledProcessIsThawed() throws IOException {
     var mount = mount(FileSystemType.EXT4);
     var frozen = freeze(HANG);
+    var thawer = "pkill -KILL -f 'tha[w] .* %s' || echo none".formatted(lock);
+    await()
+        .atMost(HANG)
+        .until(() ->
+            freezingProcesses().stream()
+                .flatMap(ProcessHandle::children)
+                .anyMatch(it -> it.info().commandLine().orElse("").endsWith("head -n 1")));
+    assertThat(sh(thawer)).doesNotContain("none");
     freezingProcesses().forEach(ProcessHandle::destroyForcibly);
     assertThatThrownBy(frozen::thaw).isInstanceOf(IOException.class);
     assertThat(isFrozen()).isTrue();
@@ -184,10 +193,35 @@ class FileSystemToolsIT {
         });
   }
 
+  /// That is how a command is canceled, and LVM and Ceph leave no mark for a later thaw.
+  @Test
+  void killingTheWholeProcessTreeThaws() throws IOException {
+    mount(FileSystemType.EXT4);
+    var program = List.of("sh", "-c", "echo ready; exec cat");
+    var process =
+        new ExternalToolRunner()
+            .start(
+                "dash",
+                new ProcessBuilder(FileSystemFreeze.wrap(List.of(mountPoint.toString()), program)));
+    assertThat(process.inputReader().lines().anyMatch("ready"::equals)).isTrue();
+    assertThat(isFrozen()).isTrue();
+
+    await()
+        .atMost(HANG)
+        .until(() -> process.descendants().count() == 3); // two subshells and the program
+    Stream.concat(Stream.of(process.toHandle()), process.descendants())
+        .toList()
+        .forEach(ProcessHandle::destroyForcibly);
+
+    await().atMost(HANG).until(() -> !isFrozen());
+  }
+
   private List<ProcessHandle> freezingProcesses() {
-    return ProcessHandle.current()
-        .descendants()
-        .filter(it -> it.info().commandLine().orElse("").contains(mountPoint.toString()))
+    return ProcessHandle.allProcesses()
+        .filter(it ->
+            Stream.of(lock, mountPoint)
+                .map(Path::toString)
+                .anyMatch(it.info().commandLine().orElse("")::contains))
         .toList();
   }
 

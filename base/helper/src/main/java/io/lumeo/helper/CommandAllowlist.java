@@ -113,7 +113,7 @@ public final class CommandAllowlist {
       lvm fullreport --config {CONFIG} [-qq|--all|--foreign|--reportformat json|--configreport {FIELDS} -o {FIELDS}]*
       lvm pvs --config {CONFIG} -a --noheadings -o {FIELDS}
       lvm lvmconfig --type full --config global{} [--metadataprofile {NAME}]* {SETTING}+
-      [setsid -f -w sh -c {FREEZE_SCRIPT} sh {MOUNT_POINT}]* lvm lvcreate --config {CONFIG} [-y|-An|-s|-T|-Wy|-ky|-kn|-K|-pr|-l {NUMBER}|-V {SIZE}|-L {SIZE}|-n {NAME}|-c {SIZE}|--thinpool {VOLUME}|--thinpool {NAME}|--type thin|--type thin-pool|--metadataprofile {NAME}|--discards {NAME}|--addtag {TAG}]* [{VOLUME}|{NAME}|{DEVICE}]*
+      [sh -c {FREEZE_SCRIPT} optional {MOUNT_POINT}]* lvm lvcreate --config {CONFIG} [-y|-An|-s|-T|-Wy|-ky|-kn|-K|-pr|-l {NUMBER}|-V {SIZE}|-L {SIZE}|-n {NAME}|-c {SIZE}|--thinpool {VOLUME}|--thinpool {NAME}|--type thin|--type thin-pool|--metadataprofile {NAME}|--discards {NAME}|--addtag {TAG}]* [{VOLUME}|{NAME}|{DEVICE}]*
       lvm lvextend --config {CONFIG} [-l {NUMBER}|--poolmetadatasize {SIZE}]* {VOLUME} [{DEVICE}]*
       lvm lvremove --config {CONFIG} -y {VOLUME}
       lvm lvrename --config {CONFIG} {NAME} {NAME} {NAME}

@@ -102,8 +102,8 @@ class RootHelperTest {
       var helper = new RootHelperClient(socket, answering(result));
 
       assertThat(helper.run(HostCommand.of(snapshot))).isEqualTo(result);
-      assertThatThrownBy(
-              () -> helper.run(HostCommand.of(FileSystemFreeze.wrap(List.of("/"), snapshot))))
+      assertThatThrownBy(() ->
+              helper.run(HostCommand.of(FileSystemFreeze.wrapIfSupported(List.of("/"), snapshot))))
           .hasMessageContaining("is not allowed by the helper");
     }
   }

@@ -223,7 +223,7 @@ final class InMemoryCeph implements CommandRunner {
       case "rbd" -> rbd(argv, options, input);
       case "rados" -> rados(argv, options);
       case "ceph" -> ceph(argv);
-      case "setsid" -> answer(line.subList(8, line.size()), input);
+
       case "sh" -> script(line, input);
       case "timeout" -> {
         for (var more = UTF_8.decode(input).toString().lines().iterator(); more.hasNext(); ) {
@@ -259,7 +259,7 @@ final class InMemoryCeph implements CommandRunner {
 
   private Object script(List<String> line, ByteBuffer input) {
     if (!line.get(3).equals("checksum")) {
-      return answer(line.subList(6, line.size()), input);
+      return answer(line.subList(line.get(3).equals("grown") ? 6 : 5, line.size()), input);
     }
     var digest = new PaddedDigest();
     for (var piece : UTF_8.decode(input).toString().lines().toList()) {

@@ -436,7 +436,7 @@ public final class SimulatedHost implements CommandRunner {
     }
     return switch (a.getFirst().replaceFirst("^/bin/", "")) {
       case "test" -> isThere(a) ? ok("") : failed(1, "");
-      case "pgrep", "pidof", "unshare", "setsid", "sh", "partx", "rmdir" -> ok("");
+      case "pgrep", "pidof", "unshare", "sh", "partx", "rmdir" -> ok("");
       case "touch" -> {
         files.put(a.getLast(), "");
         yield ok("");

@@ -181,7 +181,7 @@ public final class LvmPlanBuilder extends PlanBuilder<LvmPlanStep, LvmPlanBuilde
     }
     mounts.forEach(
         mount -> note("%s is frozen while the snapshot is taken", HumanFormat.sanitize(mount)));
-    step(creation.withArguments(FileSystemFreeze.wrap(mounts, arguments)));
+    step(creation.withArguments(FileSystemFreeze.wrapIfSupported(mounts, arguments)));
     return defersBackup
         ? step(
             LvmPlanStep.harmless(
