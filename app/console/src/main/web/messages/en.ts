@@ -190,6 +190,7 @@ export const en = {
     'volume.detach': 'Detach a volume by force',
     'volume.holders': 'Change the holders of a volume',
     'volume.freeze': 'Freeze a volume on its host',
+    'volume.thaw': 'Thaw a volume',
     'volume.reconnect': 'Reconnect a guest',
     'volume.resume': 'Resume a volume',
     'volume.grant': 'Change the grants of a volume',

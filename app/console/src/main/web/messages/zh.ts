@@ -188,6 +188,7 @@ export const zh: Messages = {
     'volume.detach': '强制分离卷',
     'volume.holders': '更改卷的持有者',
     'volume.freeze': '在所在主机上冻结卷',
+    'volume.thaw': '解冻卷',
     'volume.reconnect': '重新连接虚拟机',
     'volume.resume': '恢复卷',
     'volume.grant': '更改卷的授权',

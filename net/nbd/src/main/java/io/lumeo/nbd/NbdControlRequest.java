@@ -31,15 +31,17 @@ public record NbdControlRequest(Operation operation, String export, @Nullable Vo
     CHECK,
     /// As [#CHECK], and confirms a request to freeze, if there is one.
     FROZEN,
-    /// As [#CHECK], and declines a request to freeze or ends it.
-    THAWED
+    /// As [#CHECK], and confirms that the freeze has lasted until the request to thaw.
+    THAWED,
+    /// As [#CHECK], and ends any request without a confirmation.
+    DECLINE
   }
 
   /// The volume of a successful request.
   ///
   /// @param sizeBytes 0 unless the operation identifies or attaches the volume
-  /// @param wantsFreeze whether the holder should keep its file system frozen. For
-  ///   [Operation#IDENTIFY] it may be a few seconds old
+  /// @param wantsFreeze whether the holder should freeze its file system or, after
+  ///   [Operation#FROZEN], keep it frozen. For [Operation#IDENTIFY] it may be a few seconds old
   public record ControlReply(String uuid, long sizeBytes, boolean wantsFreeze) {}
 
   /// Three lines: the operation, the [holder][VolumeHolder#encode] and the export.

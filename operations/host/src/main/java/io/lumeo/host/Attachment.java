@@ -20,7 +20,6 @@ import org.jspecify.annotations.Nullable;
 /// @param directory the real path of the directory of its pool or gateway; null if it has none
 /// @param owner the user who owns that directory, and thus controls the device
 /// @param decryption null to attach the volume's bytes as they are
-/// @param namespace that of the process that attached it; null before that, or if it was 0.2.0
 public record Attachment(
     String id,
     String name,
@@ -29,8 +28,7 @@ public record Attachment(
     @Nullable String owner,
     Purpose purpose,
     VolumeSource source,
-    @OmitIfNull @Nullable Decryption decryption,
-    @OmitIfNull @Nullable String namespace) {
+    @OmitIfNull @Nullable Decryption decryption) {
   /// An attachment that does not decrypt.
   public Attachment(
       String id,
@@ -40,7 +38,7 @@ public record Attachment(
       @Nullable String owner,
       Purpose purpose,
       VolumeSource source) {
-    this(id, name, snapshot, directory, owner, purpose, source, null, null);
+    this(id, name, snapshot, directory, owner, purpose, source, null);
   }
 
   /// The use for which a volume is attached.
@@ -98,10 +96,10 @@ public record Attachment(
     return decryption != null;
   }
 
-  /// The record for attaching it once, from the given namespaces.
-  Attachment pinned(String newNamespace) throws IOException {
+  /// The record for attaching it once.
+  Attachment pinned() throws IOException {
     return new Attachment(
-        id, name, snapshot, directory, owner, purpose, source.pinned(), decryption, newNamespace);
+        id, name, snapshot, directory, owner, purpose, source.pinned(), decryption);
   }
 
   Attachment decrypted(Decryption how) {

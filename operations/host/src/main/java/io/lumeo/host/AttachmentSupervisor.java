@@ -33,7 +33,7 @@ final class AttachmentSupervisor {
   private static final int LONG_PERIOD_TICKS = 10;
   private static final long RELEASE_TICKS = Duration.ofHours(1).dividedBy(INTERVAL);
 
-  /// Ends before the limit of any freeze, so that the server hears of the thaw first.
+  /// Longer than a command waits for the other hosts of a group.
   private static final Duration FREEZE_TIMEOUT = Duration.ofSeconds(45);
 
   private interface Check {
@@ -62,9 +62,9 @@ final class AttachmentSupervisor {
 
   /// Starts the checks that are due, and returns whether there is anything to supervise.
   boolean tick() throws IOException {
-    var own = devices.supervisedHere();
-    track(states, devices.records(own));
-    track(unreleasedStates, devices.unreleased(own));
+
+    track(states, devices.records(devices::isSupervisedHere));
+    track(unreleasedStates, devices.unreleased());
     var attached = devices.devicesOf(states.keySet());
     var directories = new HashSet<Optional<String>>();
     states.forEach((attachment, state) -> {
@@ -206,35 +206,26 @@ final class AttachmentSupervisor {
     }
   }
 
-  /// Keeps the file system frozen until another host has its snapshot.
+  /// Keeps the file system frozen until another host has its snapshot. Only the task that has held
+  /// the freeze confirms it.
   private void freezeOnRequest(Attachment attachment) throws IOException {
     var server = devices.services;
     if (!server.request(attachment, Operation.CHECK).wantsFreeze()) {
       return; // a gateway's copy of the record was old
     }
-    Closeable withdrawal = () -> server.request(attachment, Operation.THAWED);
-    Closeable frozen;
-    try {
-      frozen = controller.freeze(attachment.id());
+    try (var _ = controller.freeze(attachment.id())) {
+      var retries = new RetryWindow(FREEZE_TIMEOUT, Duration.ofMillis(100));
+      while (server.request(attachment, Operation.FROZEN).wantsFreeze()) {
+        if (!retries.awaitNextAttempt()) {
+          throw new StorageException.Failed(
+              "the snapshot for which it was frozen has not completed");
+        }
+      }
     } catch (IOException e) {
-      try (withdrawal) {
+      try (Closeable _ = () -> server.request(attachment, Operation.DECLINE)) {
         throw e;
       }
     }
-    try (frozen) {
-      var retries = new RetryWindow(FREEZE_TIMEOUT, Duration.ofMillis(100));
-      try {
-        while (server.request(attachment, Operation.FROZEN).wantsFreeze()) {
-          if (!retries.awaitNextAttempt()) {
-            throw new StorageException.Failed(
-                "the snapshot for which it was frozen has not completed");
-          }
-        }
-      } catch (IOException e) {
-        try (withdrawal) {
-          throw e;
-        }
-      }
-    }
+    var _ = server.request(attachment, Operation.THAWED);
   }
 }

@@ -72,6 +72,13 @@ public final class DeviceAttacher {
   /// A file that exists from the restart of a proxy until its device is connected to it.
   private static final String RESUMING = "resuming";
 
+  /// A file with the [HostServices#namespace] of the process that attached it, unless that was
+  /// 0.2.0. A running 0.2.0 would reject another field in the record.
+  private static final String NAMESPACE = "namespace";
+
+  /// The content of a file with the suffix [#UNRELEASED].
+  record PendingRelease(Attachment attachment, String namespace) {}
+
   final KernelDevices kernel;
   final HostServices services;
   private final Path root;
@@ -132,7 +139,7 @@ public final class DeviceAttacher {
       }
       remove(directory);
       try {
-        return create(directory, wanted.pinned(services.namespace()));
+        return create(directory, wanted.pinned());
       } catch (IOException e) {
         try (Closeable _ = () -> remove(directory)) {
           throw e;
@@ -145,7 +152,7 @@ public final class DeviceAttacher {
   /// it also replaces a daemon that was killed.
   Map<Attachment, Path> list(Predicate<Attachment> selected) throws IOException {
     var records = records(selected);
-    if (records.stream().anyMatch(supervisedHere())) {
+    if (records.stream().anyMatch(this::isSupervisedHere)) {
       services.startDaemon();
     }
     return devicesOf(records);
@@ -163,26 +170,34 @@ public final class DeviceAttacher {
 
   /// The selected attachments, including those whose device is gone.
   List<Attachment> records(Predicate<Attachment> selected) throws IOException {
-    return readAll(RECORD, selected);
+    return readAll(RECORD, Attachment.class).stream().filter(selected).toList();
   }
 
-  /// The selected attachments that have ended and still need [#releaseAtServer].
-  List<Attachment> unreleased(Predicate<Attachment> selected) throws IOException {
-    return readAll(UNRELEASED, selected);
-  }
-
-  /// Selects the attachments for which the daemon in the caller's namespaces is responsible.
-  Predicate<Attachment> supervisedHere() throws IOException {
+  /// The attachments that have ended in the caller's namespaces, and still need [#releaseAtServer].
+  List<Attachment> unreleased() throws IOException {
     var own = services.namespace();
-    return it -> !it.isDirect() && (it.namespace() == null || own.equals(it.namespace()));
+    return readAll(UNRELEASED, PendingRelease.class).stream()
+        .filter(it -> it.namespace.equals(own))
+        .map(PendingRelease::attachment)
+        .toList();
   }
 
-  private List<Attachment> readAll(String suffix, Predicate<Attachment> selected)
-      throws IOException {
-    var records = new ArrayList<Attachment>();
+  /// Whether the daemon in the caller's namespaces is responsible for it.
+  boolean isSupervisedHere(Attachment attachment) {
+    try {
+      return !attachment.isDirect()
+          && Files.readString(directory(attachment.id()).resolve(NAMESPACE))
+              .equals(services.namespace());
+    } catch (IOException e) {
+      return e instanceof NoSuchFileException; // otherwise the caller is not root
+    }
+  }
+
+  private <T> List<T> readAll(String suffix, Class<T> type) throws IOException {
+    var records = new ArrayList<T>();
     for (var file : Files.isDirectory(root) ? children(root) : List.<Path>of()) {
       if (file.toString().endsWith(suffix)) {
-        read(file).filter(selected).ifPresent(records::add);
+        read(file, type).ifPresent(records::add);
       }
     }
     return records;
@@ -351,7 +366,7 @@ public final class DeviceAttacher {
       }
       remove(directory);
       try (Closeable _ = () -> remove(directory)) {
-        var attachment = wanted.pinned(services.namespace());
+        var attachment = wanted.pinned();
         save(directory, attachment);
         new QemuProxy(directory, TOOLS).startWithoutExport(attachment.source());
         return encryption(attachment).withHeader(function);
@@ -430,8 +445,11 @@ public final class DeviceAttacher {
           attachment.displayName(),
           e.getMessage());
       if (attachment.isRemote() && e instanceof StorageException.Failed) {
-        Files.move(
-            recordFile(directory), unreleasedFile(attachment), StandardCopyOption.ATOMIC_MOVE);
+        var draft =
+            Files.write(
+                Files.createDirectories(directory).resolve("record"),
+                Json.write(new PendingRelease(attachment, services.namespace())));
+        Files.move(draft, unreleasedFile(attachment), StandardCopyOption.ATOMIC_MOVE);
         services.startDaemon();
       }
     }
@@ -574,6 +592,7 @@ public final class DeviceAttacher {
     Files.createDirectory(
         directory,
         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+    Files.writeString(directory.resolve(NAMESPACE), services.namespace());
     writeRecord(directory, attachment);
     services.acquire(attachment, recordFile(directory));
   }
@@ -658,10 +677,13 @@ public final class DeviceAttacher {
   }
 
   private static Optional<Attachment> read(Path file) throws IOException {
+    return read(file, Attachment.class);
+  }
+
+  private static <T> Optional<T> read(Path file, Class<T> type) throws IOException {
     try {
       // An attachment outlives an upgrade, so its record may lack optional fields.
-      return Optional.of(
-          JsonRecordMapper.fromTree(Json.read(Files.readAllBytes(file)), Attachment.class));
+      return Optional.of(JsonRecordMapper.fromTree(Json.read(Files.readAllBytes(file)), type));
     } catch (NoSuchFileException _) {
       return Optional.empty();
     }

@@ -1,7 +1,8 @@
 package io.lumeo.host;
 
+import io.lumeo.block.holder.HolderRequest;
+import io.lumeo.block.holder.HolderRequest.RequestState;
 import io.lumeo.block.holder.VolumeHolder;
-import io.lumeo.block.holder.VolumeHolder.HolderRequest;
 import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.Inventory;
@@ -13,12 +14,15 @@ import io.lumeo.storage.plan.ChangeAuditContext;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.UUID;
 
-/// Sends requests to the writer of a volume, on any host, through the volume's record of holders.
+/// Sends one request to the writer of a volume, on any host, through the volume's record of
+/// holders.
 ///
 /// @param volume its UUID
 /// @param holder the writer's ID
-public record HolderRequestSender(StorageSystem system, String volume, String holder) {
+public record HolderRequestSender(
+    StorageSystem system, String volume, String holder, String requestId) {
   private static final int MAX_ATTEMPTS = 3;
 
   /// Empty unless the volume has a writer of this kind.
@@ -27,7 +31,8 @@ public record HolderRequestSender(StorageSystem system, String volume, String ho
     return volume.holders().stream()
         .filter(it -> it.kind() == kind && it.access() == VolumeHolder.Access.WRITER)
         .findFirst()
-        .map(it -> new HolderRequestSender(system, volume.uuid(), it.id()));
+        .map(it ->
+            new HolderRequestSender(system, volume.uuid(), it.id(), UUID.randomUUID().toString()));
   }
 
   /// Makes or withdraws a request. The holder may be answering at the same time.
@@ -41,7 +46,7 @@ public record HolderRequestSender(StorageSystem system, String volume, String ho
       try (var _ = DeferredInterrupt.begin()) {
         audit.apply(
             system,
-            system.plan(new Change.UpdateHolders(volume, action, List.of(holder))),
+            system.plan(new Change.UpdateHolders(volume, action, List.of(holder), requestId)),
             ProgressMonitor.none());
         return;
       } catch (StorageSystemException.StalePlan | StorageSystemException.Busy e) {
@@ -52,8 +57,13 @@ public record HolderRequestSender(StorageSystem system, String volume, String ho
     }
   }
 
-  /// The state of the request in an inventory.
-  HolderRequest stateIn(Inventory inventory) {
+  /// Whether this request has that state.
+  boolean is(RequestState state, Inventory inventory) {
+    return currentIn(inventory).equals(new HolderRequest(state, requestId));
+  }
+
+  /// The holder's request, from any command.
+  HolderRequest currentIn(Inventory inventory) {
     return inventory.volume(volume).stream()
         .flatMap(it -> it.holders().stream())
         .filter(it -> it.id().equals(holder))

@@ -129,7 +129,7 @@ public final class HostDaemon {
         AttachmentHelperServer.start(
             files.socket(),
             controller,
-            devices.supervisedHere().or(Attachment::isDirect),
+            it -> it.isDirect() || devices.isSupervisedHere(it),
             administrators)) {
       int idleTicks = 0;
       do {
@@ -155,8 +155,8 @@ public final class HostDaemon {
   }
 
   private boolean hasWork() throws IOException {
-    var own = devices.supervisedHere();
-    return !devices.records(own).isEmpty() || !devices.unreleased(own).isEmpty();
+
+    return !devices.records(devices::isSupervisedHere).isEmpty() || !devices.unreleased().isEmpty();
   }
 
   /// Null if the daemon is stopped first.

@@ -4,6 +4,7 @@ import io.lumeo.block.TrustedDirectory;
 import io.lumeo.filesystem.ExternalToolRunner;
 import io.lumeo.nbd.NbdControlRequest;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -117,7 +118,12 @@ final class LinuxHostServices implements HostServices {
     try {
       return namespaceOf("1").equals(namespace());
     } catch (AccessDeniedException _) {
-      return true; // this is a service whose restrictions the daemon must not inherit
+      // A service without CAP_SYS_PTRACE. Each namespace has its own mount IDs.
+      return Files.readAllLines(Path.of("/proc/1/mountinfo"), StandardCharsets.ISO_8859_1)
+          .getFirst()
+          .equals(
+              Files.readAllLines(Path.of("/proc/self/mountinfo"), StandardCharsets.ISO_8859_1)
+                  .getFirst());
     }
   }
 

@@ -1,7 +1,8 @@
 package io.lumeo.host;
 
+import io.lumeo.block.holder.HolderRequest;
+import io.lumeo.block.holder.HolderRequest.RequestState;
 import io.lumeo.block.holder.VolumeHolder;
-import io.lumeo.block.holder.VolumeHolder.HolderRequest;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
@@ -12,46 +13,35 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
+import java.util.function.BiPredicate;
 
 /// Keeps the file systems of volumes frozen on the other hosts that have attached them. Each host's
 /// [HostDaemon] does that, and thaws by itself if this process dies. Not thread-safe.
 final class RemoteFreeze implements AutoCloseable {
   private final StorageSystem system;
+  private final Duration timeout;
   private final BiConsumer<String, String> failures;
   private final List<HolderRequestSender> requests = new ArrayList<>();
 
-  /// @param failures receives the UUID of each volume that is not frozen from [#start] to [#close],
-  ///   and the reason; possibly twice
-  RemoteFreeze(StorageSystem system, BiConsumer<String, String> failures) {
+  /// @param timeout for each answer of the hosts
+  /// @param failures receives the UUID of each volume whose host has not confirmed a freeze from
+  ///   [#start] to [#close], and the reason; possibly twice
+  RemoteFreeze(StorageSystem system, Duration timeout, BiConsumer<String, String> failures) {
     this.system = system;
+    this.timeout = timeout;
     this.failures = failures;
   }
 
   /// Asks the hosts, and waits until all have answered or the time is up.
-  void start(List<Volume> volumes, Duration timeout) throws StorageSystemException {
+  void start(List<Volume> volumes) throws StorageSystemException {
     volumes.forEach(volume ->
         HolderRequestSender.toWriter(system, volume, VolumeHolder.Kind.ATTACHMENT)
             .ifPresent(requests::add));
-    if (requests.isEmpty()) {
-      return;
-    }
-    sendAll(Change.HolderAction.FREEZE);
-    var retries = new RetryWindow(timeout, Duration.ofMillis(200));
-    Inventory inventory;
-    do {
-      inventory = system.basicInventory();
-    } while (isPending(inventory) && retries.awaitNextAttempt());
-    for (var request : requests) {
-      switch (request.stateIn(inventory)) {
-        case FROZEN -> {}
-        case FREEZE ->
-            failures.accept(
-                request.volume(),
-                "the host that has attached it did not freeze it within %d s"
-                    .formatted(timeout.toSeconds()));
-        case NONE, RECONNECT ->
-            failures.accept(request.volume(), "the host that has attached it could not freeze it");
-      }
+    if (!requests.isEmpty()) {
+      // Replacing another command's request would make its snapshot crash-consistent.
+      var _ =
+          awaitAll((request, inventory) -> request.currentIn(inventory).equals(HolderRequest.NONE));
+      step(Change.HolderAction.FREEZE, RequestState.FREEZE, RequestState.FROZEN, "freeze it");
     }
   }
 
@@ -61,19 +51,41 @@ final class RemoteFreeze implements AutoCloseable {
       return;
     }
     try {
-      var inventory = system.basicInventory();
-      requests.stream()
-          .filter(it -> it.stateIn(inventory) != HolderRequest.FROZEN)
-          .forEach(it ->
-              failures.accept(it.volume(), "its host thawed it before the snapshot was complete"));
+      step(Change.HolderAction.THAW, RequestState.THAW, RequestState.THAWED, "confirm the freeze");
     } catch (StorageSystemException e) {
       requests.forEach(it -> failures.accept(it.volume(), String.valueOf(e.getMessage())));
     }
     sendAll(Change.HolderAction.RESUME);
   }
 
-  private boolean isPending(Inventory inventory) {
-    return requests.stream().anyMatch(it -> it.stateIn(inventory) == HolderRequest.FREEZE);
+  private void step(
+      Change.HolderAction action, RequestState asked, RequestState answered, String verb)
+      throws StorageSystemException {
+    sendAll(action);
+    var last = awaitAll((request, inventory) -> !request.is(asked, inventory));
+    for (var request : requests) {
+      if (!request.is(answered, last)) {
+        failures.accept(
+            request.volume(),
+            "the host that has attached it "
+                + (request.is(asked, last)
+                    ? "did not %s within %d s".formatted(verb, timeout.toSeconds())
+                    : "could not " + verb));
+      }
+    }
+  }
+
+  /// Returns the last inventory, also after the timeout.
+  private Inventory awaitAll(BiPredicate<HolderRequestSender, Inventory> condition)
+      throws StorageSystemException {
+    var retries = new RetryWindow(timeout, Duration.ofMillis(200));
+    while (true) {
+      var inventory = system.basicInventory();
+      if (requests.stream().allMatch(it -> condition.test(it, inventory))
+          || !retries.awaitNextAttempt()) {
+        return inventory;
+      }
+    }
   }
 
   private void sendAll(Change.HolderAction action) {

@@ -137,7 +137,7 @@ public record RemoteVolume(
                               ? ""
                               : " (--take-over displaces a writer whose machine is down)"));
           case RELEASE -> StorageException.Denied::new;
-          case IDENTIFY, CHECK, FROZEN, THAWED -> StorageException.Failed::new;
+          case IDENTIFY, CHECK, FROZEN, THAWED, DECLINE -> StorageException.Failed::new;
         });
   }
 

@@ -91,8 +91,8 @@ record SnapshotFreezer(
     elsewhere.forEach(volume -> names.put(volume.uuid(), volume.name()));
     var failures = new LinkedHashMap<String, String>();
     PlanOutcome outcome;
-    try (var remote = new RemoteFreeze(driver, failures::putIfAbsent)) {
-      remote.start(elsewhere, REMOTE_TIMEOUT);
+    try (var remote = new RemoteFreeze(driver, REMOTE_TIMEOUT, failures::putIfAbsent)) {
+      remote.start(elsewhere);
       outcome = applyFrozen(plan, progress, local, failures);
     }
     for (var failure : failures.entrySet()) {

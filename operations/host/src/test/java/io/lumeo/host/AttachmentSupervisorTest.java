@@ -3,7 +3,8 @@ package io.lumeo.host;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.block.holder.VolumeHolder.HolderRequest;
+import io.lumeo.block.holder.HolderRequest;
+import io.lumeo.block.holder.HolderRequest.RequestState;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -137,24 +138,30 @@ class AttachmentSupervisorTest {
   @ValueSource(booleans = {true, false})
   void freezeEndsWithItsRequestOrItsServer(boolean isWithdrawn) throws IOException {
     host.mount("a");
-    host.request = HolderRequest.FREEZE;
+    host.request = new HolderRequest(RequestState.FREEZE, "1");
     host.whenFrozen =
         () -> {
           host.calls.add("snapshot");
-          host.request = isWithdrawn ? HolderRequest.NONE : host.request;
+          host.request = isWithdrawn ? host.request.ask(RequestState.THAW, "1") : host.request;
           host.isReachable = isWithdrawn;
         };
 
+    supervisor.tick();
+    host.isReachable = true;
+    host.request = host.request.ask(RequestState.THAW, "1");
     tickFor(Duration.ofSeconds(10));
 
     assertThat(host.calls).containsExactly("freeze", "snapshot", "thaw");
+    assertThat(host.request.state())
+        .as("only an unbroken freeze is confirmed")
+        .isEqualTo(isWithdrawn ? RequestState.THAWED : RequestState.THAW);
   }
 
   @Test
   void impossibleFreezeIsDeclined() throws IOException {
     host.mount("a");
     host.canFreeze = false;
-    host.request = HolderRequest.FREEZE;
+    host.request = new HolderRequest(RequestState.FREEZE, "1");
 
     supervisor.tick();
 

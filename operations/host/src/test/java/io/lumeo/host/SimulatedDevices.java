@@ -3,7 +3,8 @@ package io.lumeo.host;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.block.holder.VolumeHolder.HolderRequest;
+import io.lumeo.block.holder.HolderRequest;
+import io.lumeo.block.holder.HolderRequest.RequestState;
 import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.NbdControlRequest.Operation;
 import java.io.Closeable;
@@ -233,12 +234,18 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
           .doesNotContain(attachment.source().claim());
       holders.remove(attachment.source().claim());
     } else if (operation == Operation.THAWED) {
-      request = HolderRequest.NONE;
-    } else if (operation == Operation.FROZEN && request == HolderRequest.FREEZE) {
-      request = HolderRequest.FROZEN;
+      request = request.answer(RequestState.THAWED);
+    } else if (operation == Operation.DECLINE) {
+      request = request.answer(RequestState.NONE);
+    } else if (operation == Operation.FROZEN) {
+      request = request.answer(RequestState.FROZEN);
       whenFrozen.run();
     }
-    return new NbdControlRequest.ControlReply(attachment.id(), sizeBytes, request.wantsFreeze());
+    return new NbdControlRequest.ControlReply(
+        attachment.id(),
+        sizeBytes,
+        request.state()
+            == (operation == Operation.FROZEN ? RequestState.FROZEN : RequestState.FREEZE));
   }
 
   @Override

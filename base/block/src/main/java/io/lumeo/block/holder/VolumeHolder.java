@@ -65,23 +65,6 @@ public record VolumeHolder(
     BLOCKED
   }
 
-  /// A request to a holder from a command, which may run on another host. It changes no rights.
-  public enum HolderRequest {
-    NONE,
-    /// The host of an attachment is asked to freeze its file system.
-    FREEZE,
-    /// That host has done so, and thaws it when the request is withdrawn.
-    FROZEN,
-    /// The server of a guest is asked to disconnect it if its volume has grown. NBD tells the size
-    /// only in the handshake.
-    RECONNECT;
-
-    /// Whether the file system should be frozen now.
-    public boolean wantsFreeze() {
-      return this == FREEZE || this == FROZEN;
-    }
-  }
-
   /// A holder without endpoints or a request.
   public VolumeHolder(
       String id,
@@ -174,7 +157,9 @@ public record VolumeHolder(
   /// by colons.
   public String encode() {
     var fields =
-        new ArrayList<Object>(List.of(id, kind, access, client, host, machine, gateway, request));
+        new ArrayList<Object>(
+            List.of(
+                id, kind, access, client, host, machine, gateway, request.state(), request.id()));
     fields.addAll(
         endpoints == null
             ? List.of("")
@@ -207,7 +192,7 @@ public record VolumeHolder(
       var host = in.next();
       var machine = in.next();
       var gateway = in.next();
-      var request = HolderRequest.valueOf(in.next());
+      var request = new HolderRequest(HolderRequest.RequestState.valueOf(in.next()), in.next());
       var server = in.next();
       var endpoints =
           server.isEmpty()

@@ -2,7 +2,6 @@ package io.lumeo.block.holder;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.VolumeHolder.Access;
-import io.lumeo.block.holder.VolumeHolder.HolderRequest;
 import io.lumeo.block.holder.VolumeHolder.Kind;
 import io.lumeo.problem.RemedyAction;
 import java.util.Comparator;
@@ -196,9 +195,10 @@ public record VolumeHolders(long version, List<VolumeHolder> entries) {
         selected.and(it -> it.kind() == Kind.GUEST && it.mayWrite()), it -> it.with(Access.READER));
   }
 
-  /// Sets the request of the selected holders.
-  public VolumeHolders request(Predicate<VolumeHolder> selected, HolderRequest request) {
-    return replace(selected, it -> it.with(it.endpoints(), request));
+  /// Changes the request of the selected holders.
+  public VolumeHolders request(
+      Predicate<VolumeHolder> selected, UnaryOperator<HolderRequest> step) {
+    return replace(selected, it -> it.with(it.endpoints(), step.apply(it.request())));
   }
 
   /// Removes entries. A standby that is left alone becomes the writer.

@@ -2,9 +2,9 @@ package io.lumeo.nbd.server;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.HolderLifetime;
+import io.lumeo.block.holder.HolderRequest.RequestState;
 import io.lumeo.block.holder.TcpEndpoints;
 import io.lumeo.block.holder.VolumeHolder;
-import io.lumeo.block.holder.VolumeHolder.HolderRequest;
 import io.lumeo.nbd.NbdContentId;
 import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.NbdControlRequest.Operation;
@@ -124,15 +124,10 @@ final class NbdClientExports implements NbdNegotiationHandler {
         registry().release(uuid, holderOf(request).id(), peer(found, false));
         yield new NbdControlRequest.ControlReply(uuid, 0, false);
       }
-      case CHECK, FROZEN, THAWED -> {
-        var peer = peer(found, false);
-        var id = holderOf(request).id();
-        if (request.operation() != Operation.CHECK) {
-          registry().answerFreeze(uuid, id, peer, request.operation() == Operation.FROZEN);
-        }
-        yield new NbdControlRequest.ControlReply(
-            uuid, 0, registry().attachment(uuid, id, peer).request().wantsFreeze());
-      }
+      case CHECK -> check(uuid, request, found, RequestState.FREEZE);
+      case FROZEN -> answer(uuid, request, found, RequestState.FROZEN);
+      case THAWED -> answer(uuid, request, found, RequestState.THAWED);
+      case DECLINE -> answer(uuid, request, found, RequestState.NONE);
     };
   }
 
@@ -151,8 +146,22 @@ final class NbdClientExports implements NbdNegotiationHandler {
       return new NbdControlRequest.ControlReply(
           uuidOf(export),
           export.device().sizeBytes(),
-          own.filter(it -> it.request() == HolderRequest.FREEZE).isPresent());
+          own.filter(it -> it.request().state() == RequestState.FREEZE).isPresent());
     }
+  }
+
+  private NbdControlRequest.ControlReply answer(
+      String uuid, NbdControlRequest request, @Nullable NbdGrant found, RequestState step)
+      throws IOException {
+    registry().answer(uuid, holderOf(request).id(), peer(found, false), step);
+    return check(uuid, request, found, RequestState.FROZEN);
+  }
+
+  private NbdControlRequest.ControlReply check(
+      String uuid, NbdControlRequest request, @Nullable NbdGrant found, RequestState wanted)
+      throws IOException {
+    var holder = registry().attachment(uuid, holderOf(request).id(), peer(found, false));
+    return new NbdControlRequest.ControlReply(uuid, 0, holder.request().state() == wanted);
   }
 
   /// Null until an export is selected, and if it has no holders.

@@ -4,7 +4,7 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
-import io.lumeo.block.holder.VolumeHolder;
+import io.lumeo.block.holder.HolderRequest.RequestState;
 import io.lumeo.block.holder.VolumeHolder.Access;
 import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.nbd.NbdExport;
@@ -172,7 +172,7 @@ public final class HolderConnection implements BlockDevice {
         && export
             .holders()
             .find(holder)
-            .filter(it -> it.request() == VolumeHolder.HolderRequest.RECONNECT)
+            .filter(it -> it.request().state() == RequestState.RECONNECT)
             .isPresent();
   }
 

@@ -2,8 +2,9 @@ package io.lumeo.nbd.writer;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TokenBucket;
+import io.lumeo.block.holder.HolderRequest;
+import io.lumeo.block.holder.HolderRequest.RequestState;
 import io.lumeo.block.holder.VolumeHolder;
-import io.lumeo.block.holder.VolumeHolder.HolderRequest;
 import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportName;
@@ -112,17 +113,15 @@ public final class HolderRegistry implements AutoCloseable {
     apply(uuid, holders -> holders.release(it -> it.id().equals(id) && peer.owns(it)));
   }
 
-  /// Confirms or ends the request to freeze one of a peer's attachments, if it has one.
+  /// [Answers][HolderRequest#answer] the request to one of a peer's attachments.
   ///
   /// @throws IOException if the store is unreachable
-  public void answerFreeze(String uuid, String id, NbdPeer peer, boolean isFrozen)
-      throws IOException {
+  public void answer(String uuid, String id, NbdPeer peer, RequestState step) throws IOException {
     apply(
         uuid,
         holders ->
             holders.request(
-                it -> it.id().equals(id) && peer.owns(it) && it.request().wantsFreeze(),
-                isFrozen ? HolderRequest.FROZEN : HolderRequest.NONE));
+                it -> it.id().equals(id) && peer.owns(it), request -> request.answer(step)));
   }
 
   /// The current entry of one of a peer's attachments.

@@ -1,6 +1,7 @@
 package io.lumeo.nbd.writer;
 
 import io.lumeo.block.holder.HolderLifetime;
+import io.lumeo.block.holder.HolderRequest;
 import io.lumeo.block.holder.TcpEndpoints;
 import io.lumeo.block.holder.VolumeHolder;
 import java.util.Optional;
@@ -51,7 +52,7 @@ public record NbdPeer(
         gateway,
         lifetime,
         endpoints,
-        VolumeHolder.HolderRequest.NONE);
+        HolderRequest.NONE);
   }
 
   /// Replaces what a client must not choose. Only the server's own user and root may name a path,

@@ -8,10 +8,11 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.HolderLifetime;
+import io.lumeo.block.holder.HolderRequest.RequestState;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.block.holder.VolumeHolder.Access;
-import io.lumeo.block.holder.VolumeHolder.HolderRequest;
 import io.lumeo.block.holder.VolumeHolders;
+import io.lumeo.nbd.ForwardingDevice;
 import io.lumeo.nbd.GatedDevice;
 import io.lumeo.nbd.NbdContentId;
 import io.lumeo.nbd.NbdExport;
@@ -26,6 +27,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
@@ -35,8 +37,17 @@ class HolderRegistryTest {
   private static final String VOLUME = "v";
   private static final int UNGATED_OFFSET = 4096;
 
+  private final AtomicInteger durableWrites = new AtomicInteger();
   private final MemoryDevice memory = new MemoryDevice(8192);
-  private final GatedDevice gated = new GatedDevice(memory);
+  private final GatedDevice gated =
+      new GatedDevice(
+          new ForwardingDevice(memory) {
+            @Override
+            public void writeThrough(long offset, MemorySegment source) throws IOException {
+              durableWrites.incrementAndGet();
+              super.writeThrough(offset, source);
+            }
+          });
   private final AtomicReference<VolumeHolders> stored = new AtomicReference<>(VolumeHolders.NONE);
   private final List<String> disconnected = new ArrayList<>();
   private final Storage storage = new Storage();
@@ -147,15 +158,11 @@ class HolderRegistryTest {
   }
 
   @Test
-  void poolFlushesEachWriteOfARemoteClient() throws Exception {
+  void poolFlushesEachWriteOfARemoteClient() throws IOException {
     storage.isReplicated = false;
-    var writing = new FutureTask<>(() -> write(connect("one", "")));
-    Thread.startVirtualThread(writing);
 
-    gated.awaitWaiting(1);
-    gated.release(1);
-
-    assertThat(writing.get()).isTrue();
+    assertThat(write(connect("one", ""))).isTrue();
+    assertThat(durableWrites).hasValue(1);
   }
 
   @Test
@@ -203,12 +210,12 @@ class HolderRegistryTest {
   @Test
   void guestIsDisconnectedOnlyOnRequestAndForALargerSize() throws IOException {
     try (var _ = connect("one", "")) {
-      request(HolderRequest.RECONNECT);
-      request(HolderRequest.NONE);
+      request(RequestState.RECONNECT);
+      request(RequestState.NONE);
       memory.extend(16384);
       registry.sweep();
       assertThat(disconnected).isEmpty();
-      request(HolderRequest.RECONNECT);
+      request(RequestState.RECONNECT);
     }
     try (var _ = connect("one", "")) {
       registry.sweep();
@@ -219,26 +226,26 @@ class HolderRegistryTest {
   @Test
   void onlyTheHolderConfirmsAFreezeAndOnlyWhileItIsWanted() throws IOException {
     attach("id", "one", Access.WRITER);
-    registry.answerFreeze(VOLUME, "id", peer("one"), true);
+    registry.answer(VOLUME, "id", peer("one"), RequestState.FROZEN);
     assertThat(stored.get().entries())
-        .map(VolumeHolder::request)
-        .containsExactly(HolderRequest.NONE);
+        .map(it -> it.request().state())
+        .containsExactly(RequestState.NONE);
 
-    request(HolderRequest.FREEZE);
-    registry.answerFreeze(
+    request(RequestState.FREEZE);
+    registry.answer(
         VOLUME,
         "id",
         new NbdPeer("stranger", "one", NbdPeer.Trust.REMOTE, null, null, () -> {}),
-        false);
-    registry.answerFreeze(VOLUME, "id", peer("one"), true);
+        RequestState.NONE);
+    registry.answer(VOLUME, "id", peer("one"), RequestState.FROZEN);
 
     assertThat(stored.get().entries())
-        .map(VolumeHolder::request)
-        .containsExactly(HolderRequest.FROZEN);
+        .map(it -> it.request().state())
+        .containsExactly(RequestState.FROZEN);
   }
 
-  private void request(HolderRequest request) {
-    stored.updateAndGet(holders -> holders.request(_ -> true, request));
+  private void request(RequestState request) {
+    stored.updateAndGet(holders -> holders.request(_ -> true, it -> it.ask(request, "1")));
     registry.sweep();
   }
 

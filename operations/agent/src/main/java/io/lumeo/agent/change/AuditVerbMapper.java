@@ -68,6 +68,7 @@ final class AuditVerbMapper {
             case DETACH -> verb("volume.detach", c.volume());
             case UNBLOCK -> verb("volume.unblock", c.volume());
             case FREEZE -> verb("volume.freeze", c.volume());
+            case THAW -> verb("volume.thaw", c.volume());
             case RECONNECT -> verb("volume.reconnect", c.volume());
             case RESUME -> verb("volume.resume", c.volume());
             case PUBLISH -> verb("volume.attach", c.volume());

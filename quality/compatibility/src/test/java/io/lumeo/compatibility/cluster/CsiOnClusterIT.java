@@ -153,7 +153,7 @@ class CsiOnClusterIT {
           """
           mount -t tmpfs none /run
           "$0" snapshot create files s 2>&1
-          "$0" snapshot mount files@s /run/s
+          "$0" snapshot mount files@s /run/s --dir "$LUMEO_DIR/gateway-1"
           cat /run/s/f
           "$0" volume umount /run/s
           """;

@@ -103,13 +103,14 @@ class RemoteMountIT {
     startServer();
     sh(
         """
-        server volume grant vol0 --client vm --credentials vm
+        server volume grant vol0 --client vm --credentials vm >/dev/null
         mkfifo commands; exec 3<>commands
-        on c qemu-io --object tls-creds-x509,id=tls,endpoint=client,dir=vm --image-opts \\
+        nsenter --net=/run/netns/$net-c qemu-io --object tls-creds-x509,id=tls,endpoint=client,dir=vm --image-opts \\
           driver=nbd,host=192.0.2.1,export=reconnect/vol0,tls-creds=tls,reconnect-delay=600 <&3 >guest 2>&1 &
         echo 'write -P 7 0 4k' >&3
         until grep wrote guest; do sleep 0.2; done
         kill -STOP %1$d
+        while ps -Lo state= %1$d | grep -qv T; do sleep 0.2; done
         echo 'read -P 7 0 4k' >&3
         until on s ss -Htn state established | grep '^[1-9]' && on c ss -Htn state established | grep '^0 *0 '; do sleep 0.2; done
         link -A; kill -KILL %1$d

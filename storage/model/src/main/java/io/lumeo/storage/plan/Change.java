@@ -327,8 +327,15 @@ public sealed interface Change {
   /// Changes the holders of a volume on an administrator's authority.
   ///
   /// @param targets the IDs of holders; for [HolderAction#PUBLISH], the name of a gateway
-  record UpdateHolders(String volume, HolderAction action, List<String> targets)
-      implements Change {}
+  /// @param requestId identifies a request; null for the other actions
+  record UpdateHolders(
+      String volume, HolderAction action, List<String> targets, @Nullable String requestId)
+      implements Change {
+    /// A change that is not a request.
+    public UpdateHolders(String volume, HolderAction action, List<String> targets) {
+      this(volume, action, targets, null);
+    }
+  }
 
   /// The actions of [UpdateHolders].
   enum HolderAction {
@@ -340,9 +347,11 @@ public sealed interface Change {
     PUBLISH,
     /// Asks the hosts of attachments to freeze their file systems.
     FREEZE,
+    /// Asks them to thaw, and to confirm the freeze.
+    THAW,
     /// Makes guests reconnect if they know a smaller size.
     RECONNECT,
-    /// Withdraws [#FREEZE] or [#RECONNECT].
+    /// Withdraws a request.
     RESUME
   }
 

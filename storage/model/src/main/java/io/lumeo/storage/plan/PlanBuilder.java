@@ -1,8 +1,8 @@
 package io.lumeo.storage.plan;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.holder.HolderRequest.RequestState;
 import io.lumeo.block.holder.VolumeHolder;
-import io.lumeo.block.holder.VolumeHolder.HolderRequest;
 import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.common.text.UnitFormat;
@@ -23,11 +23,14 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -287,6 +290,13 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     var before = holders(change.volume());
     var selected = before.select(it -> change.targets().contains(it.id()));
     var names = String.join(", ", selected.stream().map(VolumeHolder::name).toList());
+    var requestId = VolumeHolder.sanitize(Objects.requireNonNullElse(change.requestId(), ""));
+    Function<RequestState, HolderUpdate> request =
+        step ->
+            new HolderUpdate(
+                "%s '%s' at %s"
+                    .formatted(change.action().name().toLowerCase(Locale.ROOT), name, names),
+                before.request(selected::contains, it -> it.ask(step, requestId)));
     var update =
         switch (change.action()) {
           case DETACH ->
@@ -297,18 +307,10 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
                   "let %s use '%s' again".formatted(names, name),
                   before.release(
                       it -> selected.contains(it) && it.access() == VolumeHolder.Access.BLOCKED));
-          case FREEZE ->
-              new HolderUpdate(
-                  "freeze '%s' at %s".formatted(name, names),
-                  before.request(selected::contains, HolderRequest.FREEZE));
-          case RECONNECT ->
-              new HolderUpdate(
-                  "reconnect %s to '%s'".formatted(names, name),
-                  before.request(selected::contains, HolderRequest.RECONNECT));
-          case RESUME ->
-              new HolderUpdate(
-                  "resume '%s' at %s".formatted(name, names),
-                  before.request(selected::contains, HolderRequest.NONE));
+          case FREEZE -> request.apply(RequestState.FREEZE);
+          case THAW -> request.apply(RequestState.THAW);
+          case RECONNECT -> request.apply(RequestState.RECONNECT);
+          case RESUME -> request.apply(RequestState.NONE);
           case PUBLISH -> publish(name, before, String.join("", change.targets()));
         };
     if (update.next.equals(before)) {
