@@ -85,9 +85,10 @@ class PackagingIT {
     checkExposure(UNIT, 58);
   }
 
+  /// Beyond the agent's privileges, it may access the sockets of proxies. See decision 0043.
   @Test
-  void theHelperHasNoMoreThanTheAgent() throws IOException, InterruptedException {
-    checkExposure(UNITS.resolve("lumeo-helper.service"), 57);
+  void helperDropsUnneededPrivileges() throws IOException, InterruptedException {
+    checkExposure(UNITS.resolve("lumeo-helper.service"), 59);
   }
 
   /// The network-facing service needs neither devices nor privileges.

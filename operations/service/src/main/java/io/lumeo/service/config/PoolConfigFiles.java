@@ -9,7 +9,6 @@ import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.host.StorageDirectories;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.service.environment.PoolDirectoryLocator;
 import io.lumeo.service.environment.ProcessEnvironment;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -49,8 +48,8 @@ public final class PoolConfigFiles {
     return file.isPresent() ? Optional.of(file.get().read()) : Optional.empty();
   }
 
-  /// The configuration in [a cluster's directory][PoolDirectoryLocator#containsCluster], whose
-  /// first host is the cluster.
+  /// The configuration in [a cluster's
+  /// directory][io.lumeo.host.StorageDirectories#containsCluster], whose first host is the cluster.
   ///
   /// @throws StorageException.Denied if another user could have written it
   public static Configuration readOfCluster(Path directory) throws IOException {

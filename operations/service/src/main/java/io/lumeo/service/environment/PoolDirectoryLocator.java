@@ -60,8 +60,8 @@ public final class PoolDirectoryLocator {
         : Optional.of(dir.resolve(DEFAULT_DIRECTORY)).filter(StorageDirectories::containsPool);
   }
 
-  /// Rejects [a cluster directory][#containsCluster], including a working directory without the
-  /// default pool directory. A pool created there would hide the cluster.
+  /// Rejects [a cluster directory][StorageDirectories#containsCluster], including a working
+  /// directory without the default pool directory. A pool created there would hide the cluster.
   ///
   /// @throws StorageException if the directory belongs to a cluster
   public static void rejectCluster(Path directory) throws StorageException {
