@@ -94,8 +94,7 @@ record AttachmentHelperClient(Path directory, AttachmentController unprivileged)
     var socket =
         socketFor(request.id())
             .orElseThrow(() ->
-                new StorageException.Denied(
-                    "this requires root; use sudo, or start the service lumeo-helper"));
+                new StorageException.Denied("this requires root or the root helper; use sudo"));
     try (var channel = connect(socket)) {
       call(channel, request);
     }

@@ -26,11 +26,11 @@ import java.util.concurrent.Executor;
 /// may call [#tick].
 final class AttachmentSupervisor {
   /// The time between two calls of [#tick].
-  static final Duration INTERVAL = Duration.ofMillis(500);
+  static final Duration INTERVAL = Duration.ofSeconds(1);
 
   private static final System.Logger LOG = System.getLogger(AttachmentSupervisor.class.getName());
-  private static final int SHORT_PERIOD_TICKS = 4;
-  private static final int LONG_PERIOD_TICKS = 10;
+  private static final int SHORT_PERIOD_TICKS = 2;
+  private static final int LONG_PERIOD_TICKS = 5;
   private static final long RELEASE_TICKS = Duration.ofHours(1).dividedBy(INTERVAL);
 
   /// Longer than a command waits for the other hosts of a group.

@@ -151,11 +151,11 @@ public final class DeviceAttacher {
   /// The selected attachments that have a device, with that device. Needs no privileges. With them,
   /// it also replaces a daemon that was killed.
   Map<Attachment, Path> list(Predicate<Attachment> selected) throws IOException {
-    var records = records(selected);
+    var records = records(_ -> true);
     if (records.stream().anyMatch(this::isSupervisedHere)) {
       services.startDaemon();
     }
-    return devicesOf(records);
+    return devicesOf(records.stream().filter(selected).toList());
   }
 
   /// Omits the attachments without a device.

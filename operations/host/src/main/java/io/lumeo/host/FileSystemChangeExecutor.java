@@ -187,7 +187,7 @@ record FileSystemChangeExecutor(
 
   private Optional<String> deviceObstacle() {
     if (!status.controllable()) {
-      return Optional.of("this requires root; use sudo, or start the service lumeo-helper");
+      return Optional.of("this requires root or the root helper; use sudo");
     }
     return Optional.ofNullable(status.fileSystem())
         .map(FileSystemInfo::problem)

@@ -25,11 +25,12 @@ public record HolderRequestSender(
     StorageSystem system, String volume, String holder, String requestId) {
   private static final int MAX_ATTEMPTS = 3;
 
-  /// Empty unless the volume has a writer of this kind.
+  /// Empty unless the volume has a writer of this kind that takes requests.
   public static Optional<HolderRequestSender> toWriter(
       StorageSystem system, Volume volume, VolumeHolder.Kind kind) {
     return volume.holders().stream()
         .filter(it -> it.kind() == kind && it.access() == VolumeHolder.Access.WRITER)
+        .filter(it -> !it.request().equals(HolderRequest.UNSUPPORTED))
         .findFirst()
         .map(it ->
             new HolderRequestSender(system, volume.uuid(), it.id(), UUID.randomUUID().toString()));
@@ -41,7 +42,7 @@ public record HolderRequestSender(
   public void send(Change.HolderAction action) throws StorageSystemException {
     var audit =
         new ChangeAuditContext(
-            "volume." + action.name().toLowerCase(Locale.ROOT), "for a snapshot or a resize");
+            "volume." + action.name().toLowerCase(Locale.ROOT), "a snapshot, clone or resize");
     for (int attempt = 1; ; attempt++) {
       try (var _ = DeferredInterrupt.begin()) {
         audit.apply(

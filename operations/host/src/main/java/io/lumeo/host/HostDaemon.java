@@ -25,7 +25,7 @@ public final class HostDaemon {
   static final String SOCKET_SUFFIX = ".sock";
 
   private static final System.Logger LOG = System.getLogger(HostDaemon.class.getName());
-  private static final int IDLE_TICKS = 20;
+  private static final int IDLE_TICKS = 10;
 
   /// The passing of time.
   @FunctionalInterface

@@ -112,7 +112,7 @@ public record LocalAttachmentController(DeviceAttacher devices) implements Attac
     if (!TrustedDirectory.callerIsRoot()) {
       flush("-f", mountPoint.get().toString());
       throw new StorageException.Denied(
-          "its files were flushed, but freezing requires root or the service lumeo-helper");
+          "its files were flushed, but freezing needs the root helper, which is not running for this user; use sudo, which also starts it");
     }
     if (MountTable.read().of(device).stream().anyMatch(mount -> mount.type().equals("btrfs"))) {
       flush("-f", mountPoint.get().toString()); // its directories do not show their device

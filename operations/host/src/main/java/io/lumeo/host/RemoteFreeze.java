@@ -69,7 +69,8 @@ final class RemoteFreeze implements AutoCloseable {
             request.volume(),
             "the host that has attached it "
                 + (request.is(asked, last)
-                    ? "did not %s within %d s".formatted(verb, timeout.toSeconds())
+                    ? "did not %s within %d s; check that it is up and runs the root helper"
+                        .formatted(verb, timeout.toSeconds())
                     : "could not " + verb));
       }
     }

@@ -6,11 +6,14 @@ package io.lumeo.block.holder;
 ///   own
 public record HolderRequest(RequestState state, String id) {
   public static final HolderRequest NONE = new HolderRequest(RequestState.NONE, "");
+  public static final HolderRequest UNSUPPORTED = new HolderRequest(RequestState.UNSUPPORTED, "");
 
   /// The progress of a request. A freeze has four steps, taken in turn by the command and the
   /// attachment's host.
   public enum RequestState {
     NONE,
+    /// The holder is a mount by 0.2.0, which would not answer.
+    UNSUPPORTED,
     FREEZE,
     FROZEN,
     /// The command has its snapshot.
@@ -30,7 +33,7 @@ public record HolderRequest(RequestState state, String id) {
       case FREEZE, RECONNECT -> next;
       case THAW -> id.equals(requestId) && state == RequestState.FROZEN ? next : this;
       case NONE -> id.equals(requestId) ? NONE : this;
-      case FROZEN, THAWED -> this;
+      case FROZEN, THAWED, UNSUPPORTED -> this;
     };
   }
 
@@ -41,7 +44,7 @@ public record HolderRequest(RequestState state, String id) {
       case FROZEN -> state == RequestState.FREEZE ? next : this;
       case THAWED -> state == RequestState.THAW ? next : this;
       case NONE -> NONE;
-      case FREEZE, THAW, RECONNECT -> this;
+      case FREEZE, THAW, RECONNECT, UNSUPPORTED -> this;
     };
   }
 }

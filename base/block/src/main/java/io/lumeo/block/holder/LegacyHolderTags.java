@@ -39,7 +39,9 @@ public final class LegacyHolderTags {
                 parts.group(5),
                 parts.group(2),
                 "",
-                null));
+                null,
+                null,
+                HolderRequest.UNSUPPORTED));
   }
 
   /// Whether a tag records a holder.

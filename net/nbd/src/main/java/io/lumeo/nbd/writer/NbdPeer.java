@@ -68,7 +68,11 @@ public record NbdPeer(
         gateway,
         Optional.ofNullable(requested.lifetime())
             .filter(it -> isTrusted() && !it.hasEnded(true))
-            .orElse(null));
+            .orElse(null),
+        null,
+        requested.request().equals(HolderRequest.UNSUPPORTED)
+            ? HolderRequest.UNSUPPORTED
+            : HolderRequest.NONE);
   }
 
   boolean isTrusted() {

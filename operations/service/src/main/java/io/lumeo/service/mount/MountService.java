@@ -16,6 +16,7 @@ import io.lumeo.host.LocalAttachmentController;
 import io.lumeo.host.PersistentMounts;
 import io.lumeo.host.RemoteVolume;
 import io.lumeo.host.VolumeMounter;
+import io.lumeo.nbd.NbdExportName;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.client.PoolServerClient;
@@ -233,6 +234,15 @@ public record MountService(
       }
       if (match.uuid().isPresent() && !holdersOf(what).active().isEmpty()) {
         return detachClient(what, null, force);
+      }
+      if (force
+          && match.uuid().isPresent()
+          && context.read(
+              StorageAddress.parse(what).system(),
+              (system, _) -> system.isInUse(match.uuid().get()))) {
+        throw new StorageException.NotFound(
+            "'%s' has no holder to detach, but a program has it open; stop that program (an NBD client is a holder only if its export name begins with %s)"
+                .formatted(HumanFormat.sanitize(match.name()), NbdExportName.RECONNECT));
       }
       throw new StorageException.NotFound(
           "'%s' is not mounted or attached by Lumeo".formatted(HumanFormat.sanitize(match.name())));

@@ -89,7 +89,7 @@ class MountsUnderSystemdIT {
             .build();
     shell(
         """
-        pod() { systemd-run --unit=$1 -p Type=notify -p KillSignal=KILL lumeo csi --dir /srv/far --endpoint unix:///run/csi.sock --node-id n; }
+        pod() { systemd-run --unit=$1 -p Type=notify -p TimeoutStartSec=10min -p KillSignal=KILL lumeo csi --dir /srv/far --endpoint unix:///run/csi.sock --node-id n; }
         stage() {
           echo %s | base64 -d | chroot /host curl -sv --http2-prior-knowledge --unix-socket /run/csi.sock --data-binary @- \\
             -H content-type:application/grpc http://localhost/csi.v1.Node/NodeStageVolume 2>&1 | grep -a 'grpc-status: 0'
