@@ -788,6 +788,10 @@ class CommandsTest {
     ok("volume", "set", "v", "--max-iops", "500", "--max-bandwidth", "50M");
     assertThat(ok("volume", "set", "v", "--max-iops", "100").out())
         .isEqualTo("volume 'v' is limited to 100 IOPS and 50 MiB/s\n");
+    assertThat(lumeo.run("volume", "set", "v", "--remove-tag", "lumeo.max-iops=100").err())
+        .contains("are not tags");
+    assertThat(lumeo.run("volume", "set", "v", "--tag", "lumeo.grant-user=nobody").err())
+        .contains("are not tags");
     ok("volume", "set", "v", "--max-iops", "0", "--tag", "prod");
     assertThat(ok("volume", "show", "v").out()).contains("limited to 50 MiB/s", "prod");
     assertThat(ok("volume", "set", "v", "--max-bandwidth", "0").out())
