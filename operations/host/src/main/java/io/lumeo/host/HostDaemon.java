@@ -136,6 +136,8 @@ public final class HostDaemon {
         idleTicks = tick(supervisor) ? 0 : idleTicks + 1;
       } while (!(isOnDemand && (idleTicks > IDLE_TICKS || LockFile.isHeld(files.helperLock())))
           && !stop.await(AttachmentSupervisor.INTERVAL));
+      // Removing the package right after an unmount must leave no proxy.
+      var _ = tick(supervisor);
     } finally {
       threads.shutdown();
       try (var _ = DeferredInterrupt.begin()) {
