@@ -193,7 +193,6 @@ export const en = {
     'volume.thaw': 'Thaw a volume',
     'volume.reconnect': 'Reconnect a guest',
     'volume.resume': 'Resume a volume',
-    'volume.grant': 'Change the grants of a volume',
     'volume.unblock': 'Unblock a guest',
     'volume.unlock': 'Unlock a volume',
   } as Record<string, string>,

@@ -191,7 +191,6 @@ export const zh: Messages = {
     'volume.thaw': '解冻卷',
     'volume.reconnect': '重新连接虚拟机',
     'volume.resume': '恢复卷',
-    'volume.grant': '更改卷的授权',
     'volume.unblock': '解除虚拟机封禁',
     'volume.unlock': '解锁卷',
   },

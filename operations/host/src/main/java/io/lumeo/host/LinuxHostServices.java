@@ -72,7 +72,7 @@ final class LinuxHostServices implements HostServices {
     } catch (IOException e) {
       LOG.log(
           System.Logger.Level.WARNING,
-          "cannot start the daemon that supervises attached volumes: {0}; run ''lumeo helper --on-demand''",
+          "cannot start the daemon that supervises attached volumes: {0}; start the root helper",
           e.getMessage());
     }
   }

@@ -35,7 +35,8 @@ final class AuditVerbMapper {
       case Change.ExtendVolume c -> verb("volume.extend", c.volume());
       case Change.ShrinkVolume c -> verb("volume.shrink", c.volume());
       case Change.SetVolumeOptions c -> either("set", c.volume(), seen);
-      case Change.SetGrants c -> verb("volume.grant", c.volume());
+      case Change.SetGrants c ->
+          verb(c.add().isEmpty() ? "volume.revoke" : "volume.grant", c.volume());
       case Change.SetIoLimits c -> either("set", c.volume(), seen);
       case Change.SetQuota c -> either("set", c.volume(), seen);
       case Change.GrowFileSystem c -> verb("volume.extend", c.volume());
