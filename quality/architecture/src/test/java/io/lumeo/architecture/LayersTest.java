@@ -101,7 +101,9 @@ class LayersTest {
                       "filesystem",
                       "nbd",
                       "http",
-                      "storage", "copies", "thin")),
+                      "storage",
+                      "copies",
+                      "thin")),
               entry("nbd", Set.of("block")),
               entry("grpc", Set.of()),
               entry(

@@ -2,7 +2,6 @@ package io.lumeo.nbd.writer;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TokenBucket;
-import io.lumeo.block.holder.HolderRequest;
 import io.lumeo.block.holder.HolderRequest.RequestState;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.block.holder.VolumeHolders;
@@ -113,7 +112,7 @@ public final class HolderRegistry implements AutoCloseable {
     apply(uuid, holders -> holders.release(it -> it.id().equals(id) && peer.owns(it)));
   }
 
-  /// [Answers][HolderRequest#answer] the request to one of a peer's attachments.
+  /// Answers the request to one of a peer's attachments.
   ///
   /// @throws IOException if the store is unreachable
   public void answer(String uuid, String id, NbdPeer peer, RequestState step) throws IOException {
