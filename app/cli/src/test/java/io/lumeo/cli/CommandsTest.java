@@ -792,6 +792,8 @@ class CommandsTest {
         .contains("are not tags");
     assertThat(lumeo.run("volume", "set", "v", "--tag", "lumeo.grant-user=nobody").err())
         .contains("are not tags");
+    assertThat(lumeo.run("volume", "create", "w", "1M", "--tag", "lumeo.grant-user=nobody").err())
+        .contains("are not tags");
     ok("volume", "set", "v", "--max-iops", "0", "--tag", "prod");
     assertThat(ok("volume", "show", "v").out()).contains("limited to 50 MiB/s", "prod");
     assertThat(ok("volume", "set", "v", "--max-bandwidth", "0").out())

@@ -11,6 +11,7 @@ import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.content.CloneBasedInspector;
 import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.naming.SnapshotAliasMapper;
+import io.lumeo.storage.naming.VolumeAccessSettings;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.Activate;
 import io.lumeo.storage.plan.Change.CreateClone;
@@ -183,7 +184,10 @@ final class PoolPlanner {
     }
     PoolChangeValidator.requirePool(state, change.pool());
     PoolChangeValidator.requireFreeSpace(pool);
-    var tags = builder.newVolume(change.name(), change.tags()).tags();
+    var tags =
+        builder
+            .newVolume(change.name(), VolumeAccessSettings.encode(change.tags(), change.access()))
+            .tags();
     PoolChangeValidator.validate(() -> ThinVolumeManager.checkSize(change.sizeBytes()));
     long size = change.sizeBytes();
     var name = change.name();

@@ -111,7 +111,8 @@ final class InstallationScopedStorageSystem extends ForwardingStorageSystem {
               c.keyFile(),
               c.quotaBytes(),
               c.externalOrigin(),
-              c.options());
+              c.options(),
+              c.access());
       case Change.BeginCopy c ->
           new Change.BeginCopy(
               c.pool(),

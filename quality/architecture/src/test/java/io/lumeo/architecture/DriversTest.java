@@ -30,6 +30,24 @@ class DriversTest {
     onlyKnownTo("ceph\\..*", "ceph\\..*");
   }
 
+  /// Only those who store or serve a volume, and the backup format, know how they are encoded.
+  @Test
+  void grantsAndLimitsAreTypedAboveTheDrivers() {
+    var codec =
+        "VolumeGrant.(in|tag)|IoLimitTags.(of|parse|isLimit)|VolumeAccessSettings.(encode|decode|isStoredIn)";
+    assertThat(
+            ProductionCode.classes().stream()
+                .flatMap(type -> type.getCodeUnitAccessesFromSelf().stream())
+                .filter(call ->
+                    (call.getTargetOwner().getSimpleName() + "." + call.getName()).matches(codec))
+                .map(call -> call.getOriginOwner().getName()))
+        .isNotEmpty()
+        .allMatch(name ->
+            name.matches(
+                withNestedClasses(
+                    "(storage|pools|cluster)\\..*|.*\\.(PoolNbdExports|PoolMetricsExporter|RecoveryManifest)")));
+  }
+
   @Test
   void nothingDependsOnNativePoolDriver() {
     onlyKnownTo("pools.PoolStorageSystem", DRIVERS + "|benchmarks\\..*");

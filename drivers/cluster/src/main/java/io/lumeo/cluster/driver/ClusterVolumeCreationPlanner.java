@@ -5,6 +5,7 @@ import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.CloneBasedInspector;
+import io.lumeo.storage.naming.VolumeAccessSettings;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanBuilder;
@@ -28,7 +29,9 @@ record ClusterVolumeCreationPlanner(String pool, VolumeLookup volumes, ClusterPl
         change.name(),
         change.sizeBytes(),
         ClusterVolumeOptions.parse(change.options()),
-        builder.newVolume(change.name(), change.tags()).tags());
+        builder
+            .newVolume(change.name(), VolumeAccessSettings.encode(change.tags(), change.access()))
+            .tags());
   }
 
   private ClusterPlanBuilder create(

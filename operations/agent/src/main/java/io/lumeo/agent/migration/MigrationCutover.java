@@ -14,13 +14,14 @@ import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Busy;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.IoLimitTags;
+import io.lumeo.storage.naming.VolumeAccessSettings;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -318,10 +319,20 @@ public final class MigrationCutover {
       throws StorageSystemException {
     var tags = MigrationRun.userTags(old);
     tags.add(migration.tag());
-    if (targetState.pool().capabilities().contains(StorageCapability.IO_LIMITS)) {
-      tags.addAll(IoLimitTags.of(old.ioLimits()));
-    }
-    var clone = new Change.CreateClone(copy, migration.draftName(targetState), false, tags);
+    var access =
+        targetState.pool().supports(StorageCapability.IO_LIMITS)
+            ? VolumeAccessSettings.limitedTo(old.ioLimits())
+            : null;
+    var clone =
+        new Change.CreateClone(
+            copy,
+            migration.draftName(targetState),
+            false,
+            tags,
+            null,
+            new TreeMap<>(),
+            null,
+            access);
     var draft = run.create(run.target(), clone, copy);
     run.snapshot(
         run.target(),

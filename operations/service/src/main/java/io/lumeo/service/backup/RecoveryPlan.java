@@ -14,8 +14,6 @@ import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.IoLimitTags;
-import io.lumeo.storage.naming.VolumeGrant;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import java.util.ArrayList;
@@ -103,8 +101,7 @@ record RecoveryPlan(
       }
       if (options.volumesOnly()) {
         properties =
-            properties.map(all ->
-                JsonRecordMapper.with(VolumeRestore.withoutGrants(all), "mounts", List.of()));
+            properties.map(all -> JsonRecordMapper.with(all.withoutGrants(), "mounts", List.of()));
       }
       boolean replaces = !options.volumesOnly() && !histories.contains(backup.history());
       var line = ancestors.apply(backup);
@@ -136,7 +133,8 @@ record RecoveryPlan(
         tags,
         null,
         new TreeMap<>(),
-        volume.keepsUuid ? volume.backup.volumeUuid() : null);
+        volume.keepsUuid ? volume.backup.volumeUuid() : null,
+        null);
   }
 
   /// The settings of a new pool. Its size depends on the new disk, and a pool without zeroing would
@@ -174,9 +172,7 @@ record RecoveryPlan(
   List<String> grants() {
     return describe(volume ->
         volume.properties.stream()
-            .flatMap(all ->
-                VolumeGrant.in(all.tags().stream().filter(VolumeTags::isRestorable).toList())
-                    .stream())
+            .flatMap(all -> all.access().grants().stream())
             .map(grant -> "%s has access to %s".formatted(grant.grantee(), volume.name)));
   }
 
@@ -229,7 +225,7 @@ record RecoveryPlan(
               !target.supports(StorageCapability.IO_LIMITS)
                   && volume
                       .properties
-                      .filter(all -> IoLimitTags.parse(all.tags()).isLimited())
+                      .filter(all -> all.access().ioLimits().isLimited())
                       .isPresent());
     });
     lines.addAll(

@@ -3,6 +3,7 @@ package io.lumeo.service.backup;
 import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.agent.runs.SnapshotCopyTarget;
+import io.lumeo.block.IoLimits;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
@@ -21,9 +22,8 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.NotFound;
 import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.content.VolumeRange;
-import io.lumeo.storage.naming.IoLimitTags;
 import io.lumeo.storage.naming.StorageAddress;
-import io.lumeo.storage.naming.VolumeGrant;
+import io.lumeo.storage.naming.VolumeAccessSettings;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -98,7 +98,7 @@ record VolumeRestore(
               ? manifest(backup).flatMap(all -> all.propertiesOf(backup))
               : Optional.<RecoveryManifest.VolumeProperties>empty();
       properties.stream()
-          .flatMap(all -> VolumeGrant.in(all.tags()).stream())
+          .flatMap(all -> all.access().grants().stream())
           .forEach(grant ->
               context.warn(
                   "the access of %s was not restored; grant it again if it is wanted"
@@ -111,7 +111,7 @@ record VolumeRestore(
               volumeName.get(),
               true,
               new TreeSet<>(Set.of(VolumeTags.restoredFrom(backup.id())))),
-          properties.map(VolumeRestore::withoutGrants));
+          properties.map(RecoveryManifest.VolumeProperties::withoutGrants));
       results.add(OperationResult.done(host, volumeName.get(), "created from " + backup.name()));
       return new BackupService.RestoreReport(
           results, null, volumeName.get(), restored.transferredBytes(), downloaded.lost());
@@ -145,14 +145,6 @@ record VolumeRestore(
     }
   }
 
-  /// Whoever knows the repository's password can put a grant into a backup.
-  static RecoveryManifest.VolumeProperties withoutGrants(
-      RecoveryManifest.VolumeProperties properties) {
-    var tags = new TreeSet<>(properties.tags());
-    tags.removeIf(tag -> !VolumeGrant.in(List.of(tag)).isEmpty());
-    return JsonRecordMapper.with(properties, "tags", tags);
-  }
-
   static String describeSalvage(VolumeBackup backup) {
     return "backup %s was salvaged from a damaged pool, and has zeroes where that was unreadable"
         .formatted(backup.name());
@@ -171,14 +163,19 @@ record VolumeRestore(
     var wanted = new LinkedHashMap<String, Object>();
     if (properties.isPresent()) {
       var tags = new TreeSet<>(change.tags());
-      properties.get().tags().stream().filter(VolumeTags::isRestorable).forEach(tags::add);
+      tags.addAll(properties.get().plainTags());
+      var access = properties.get().access();
       if (!there.pool().capabilities().contains(StorageCapability.IO_LIMITS)
-          && tags.removeIf(IoLimitTags::isLimit)) {
+          && access.ioLimits().isLimited()) {
+        access = new VolumeAccessSettings(access.grants(), IoLimits.NONE);
         context.warn(
             "the I/O limits of %s were not restored: this pool cannot enforce them"
                 .formatted(name));
       }
       wanted.put("tags", tags);
+      if (access.ioLimits().isLimited() || !access.grants().isEmpty()) {
+        wanted.put("access", access);
+      }
       Optional.ofNullable(properties.get().quotaBytes())
           .ifPresent(bytes -> wanted.put("quotaBytes", bytes));
     }

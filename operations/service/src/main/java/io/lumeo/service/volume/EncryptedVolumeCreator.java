@@ -18,6 +18,7 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
+import io.lumeo.storage.naming.VolumeAccessSettings;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
@@ -45,7 +46,8 @@ record EncryptedVolumeCreator(ServiceContext context, Pool pool, VolumeSpec want
             null,
             wanted.quotaBytes(),
             null,
-            wanted.options());
+            wanted.options(),
+            wanted.access());
     var planned = ChangeRunner.check(context, handle, ChangeSet.of(change));
     var header = header();
     if (context.dryRun()) {
@@ -78,7 +80,14 @@ record EncryptedVolumeCreator(ServiceContext context, Pool pool, VolumeSpec want
         changes.applyOrThrow(system, new Change.CompleteCopy(copy));
         var clone =
             new Change.CreateClone(
-                copy, wanted.name(), true, tags, wanted.quotaBytes(), options(false));
+                copy,
+                wanted.name(),
+                true,
+                tags,
+                wanted.quotaBytes(),
+                options(false),
+                null,
+                wanted.access());
         return ChangeRunner.finish(context, handle, ChangeSet.of(clone).withSummary(summary()));
       } finally {
         staging.delete(system, copy);
@@ -88,6 +97,7 @@ record EncryptedVolumeCreator(ServiceContext context, Pool pool, VolumeSpec want
   }
 
   private void validate() throws StorageSystemException {
+    VolumeAccessSettings.requireNoneIn(wanted.tags());
     if (wanted.keyFile() != null && !(context instanceof LocalServiceContext)) {
       throw new StorageSystemException.InvalidArgument(
           "the server must not see the key of '%s'; set 'encrypted' instead of 'keyFile', and give the key at the first mount"

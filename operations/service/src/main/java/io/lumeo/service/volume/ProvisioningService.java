@@ -13,8 +13,8 @@ import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.IoLimitTags;
 import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeAccessSettings;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
@@ -101,11 +101,11 @@ public record ProvisioningService(ServiceContext context) {
         source == null ? pool(wanted.pool()) : names().pool(source.pool(), "pool", _ -> true);
     var pool = target.uuid();
     var tags = new ArrayList<>(wanted.tags());
-    tags.addAll(
-        IoLimitTags.of(
+    var access =
+        VolumeAccessSettings.limitedTo(
             wanted
                 .ioLimits()
-                .applyTo(IoLimits.NONE, target.capabilities(), "volumes in " + target.name())));
+                .applyTo(IoLimits.NONE, target.capabilities(), "volumes in " + target.name()));
     if (wanted.encrypted()) {
       requireEncryptable(target, source);
     }
@@ -121,12 +121,14 @@ public record ProvisioningService(ServiceContext context) {
               wanted.keyFile(),
               null,
               null,
-              wanted.options());
+              wanted.options(),
+              access);
       var _ = wanted.encrypted() ? volumes.createEncrypted(spec) : volumes.create(spec);
     } else {
       tags.addAll(blankTagOf(source));
       volumes.createClone(
-          new CloneSpec(address(source.uuid()), wanted.name(), true, tags, null, wanted.options()));
+          new CloneSpec(
+              address(source.uuid()), wanted.name(), true, tags, null, wanted.options(), access));
     }
     var created =
         list().stream()

@@ -14,6 +14,7 @@ import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.IoLimitTags;
+import io.lumeo.storage.naming.VolumeAccessSettings;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -64,6 +65,7 @@ public record VolumeService(ServiceContext context) {
 
   private ChangeSetResult createInDriver(VolumeSpec wanted)
       throws StorageSystemException, IOException {
+    VolumeAccessSettings.requireNoneIn(wanted.tags());
     if (wanted.externalOrigin() != null) {
       context.requireHostAccess("set externalOrigin");
     }
@@ -81,7 +83,8 @@ public record VolumeService(ServiceContext context) {
                   wanted.keyFile(),
                   wanted.quotaBytes(),
                   wanted.externalOrigin(),
-                  wanted.options());
+                  wanted.options(),
+                  wanted.access());
           return ChangeSet.of(change)
               .withSummary(
                   "volume '%s' of %s created"
@@ -95,6 +98,7 @@ public record VolumeService(ServiceContext context) {
   ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult createClone(CloneSpec wanted) throws StorageSystemException, IOException {
+    VolumeAccessSettings.requireNoneIn(wanted.tags());
     return change(
         VolumeLookup.any(wanted.origin()),
         (names, source) -> {
@@ -110,7 +114,9 @@ public record VolumeService(ServiceContext context) {
                   wanted.active(),
                   new TreeSet<>(wanted.tags()),
                   wanted.quotaBytes(),
-                  wanted.options());
+                  wanted.options(),
+                  null,
+                  wanted.access());
           return ChangeSet.of(change)
               .withSummary("'%s' is a clone of '%s'".formatted(wanted.name(), source.name()));
         });

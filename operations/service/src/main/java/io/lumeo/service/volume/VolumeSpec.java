@@ -1,6 +1,7 @@
 package io.lumeo.service.volume;
 
 import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeAccessSettings;
 import java.util.Collection;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
@@ -11,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// @param keyFile the file on the host with the encryption key; null for no encryption
 /// @param externalOrigin a file or device that is read where the volume is unwritten, or null
 /// @param options values of the options that the pool declares
+/// @param access null for no grants or I/O limits
 public record VolumeSpec(
     StorageAddress pool,
     String name,
@@ -19,4 +21,18 @@ public record VolumeSpec(
     @Nullable String keyFile,
     @Nullable Long quotaBytes,
     @Nullable String externalOrigin,
-    SortedMap<String, String> options) {}
+    SortedMap<String, String> options,
+    @Nullable VolumeAccessSettings access) {
+  /// A request without grants or I/O limits.
+  public VolumeSpec(
+      StorageAddress pool,
+      String name,
+      long sizeBytes,
+      Collection<String> tags,
+      @Nullable String keyFile,
+      @Nullable Long quotaBytes,
+      @Nullable String externalOrigin,
+      SortedMap<String, String> options) {
+    this(pool, name, sizeBytes, tags, keyFile, quotaBytes, externalOrigin, options, null);
+  }
+}

@@ -11,6 +11,8 @@ import io.lumeo.copies.restic.SnapshotWriter;
 import io.lumeo.copies.restic.TreeNode;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.VolumeAccessSettings;
+import io.lumeo.storage.naming.VolumeTags;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -52,7 +54,32 @@ public record RecoveryManifest(
       @Nullable Long quotaBytes,
       Map<String, String> options,
       List<PersistentMount> mounts,
-      @OmitIfNull @Nullable List<String> ancestors) {}
+      @OmitIfNull @Nullable List<String> ancestors) {
+    /// The tags to restore, without grants and limits.
+    public List<String> plainTags() {
+      return tags.stream()
+          .filter(tag -> VolumeTags.isRestorable(tag) && !VolumeAccessSettings.isStoredIn(tag))
+          .toList();
+    }
+
+    /// The grants and limits to restore.
+    public VolumeAccessSettings access() {
+      return VolumeAccessSettings.decode(tags.stream().filter(VolumeTags::isRestorable).toList());
+    }
+
+    /// A copy without grants. Whoever knows the repository's password can put one into a backup.
+    public VolumeProperties withoutGrants() {
+      return new VolumeProperties(
+          history,
+          name,
+          VolumeAccessSettings.encode(
+              plainTags(), VolumeAccessSettings.limitedTo(access().ioLimits())),
+          quotaBytes,
+          options,
+          mounts,
+          ancestors);
+    }
+  }
 
   /// The properties of the system as a whole.
   ///

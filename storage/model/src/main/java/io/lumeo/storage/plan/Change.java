@@ -6,6 +6,7 @@ import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.naming.VolumeAccessSettings;
 import io.lumeo.storage.naming.VolumeGrant;
 import io.lumeo.storage.naming.VolumeTags;
 import java.time.Duration;
@@ -135,6 +136,7 @@ public sealed interface Change {
   /// @param options as in [CreateVolume]; omitted ones are inherited from the source
   /// @param uuid the UUID of the lost volume that it replaces, or null for a new one; needs
   ///   [io.lumeo.storage.StorageCapability#RESTORE_UUID]
+  /// @param access null for no grants or I/O limits
   record CreateClone(
       String source,
       String name,
@@ -142,7 +144,8 @@ public sealed interface Change {
       SortedSet<String> tags,
       @Nullable Long quotaBytes,
       SortedMap<String, String> options,
-      @OmitIfNull @Nullable String uuid)
+      @OmitIfNull @Nullable String uuid,
+      @OmitIfNull @Nullable VolumeAccessSettings access)
       implements Change {
     /// A clone with a new UUID.
     public CreateClone(
@@ -152,7 +155,7 @@ public sealed interface Change {
         SortedSet<String> tags,
         @Nullable Long quotaBytes,
         SortedMap<String, String> options) {
-      this(source, name, active, tags, quotaBytes, options, null);
+      this(source, name, active, tags, quotaBytes, options, null, null);
     }
 
     /// A clone with the options of its source.
@@ -179,6 +182,7 @@ public sealed interface Change {
   /// @param externalOrigin the absolute path of a file or device that backs its unwritten ranges,
   ///   or null
   /// @param options values of the pool's [io.lumeo.storage.PoolTraits#volumeOptions], by name
+  /// @param access null for no grants or I/O limits
   record CreateVolume(
       String pool,
       String name,
@@ -187,8 +191,22 @@ public sealed interface Change {
       @Nullable String keyFile,
       @Nullable Long quotaBytes,
       @Nullable String externalOrigin,
-      SortedMap<String, String> options)
+      SortedMap<String, String> options,
+      @OmitIfNull @Nullable VolumeAccessSettings access)
       implements Change {
+    /// A volume without grants or I/O limits.
+    public CreateVolume(
+        String pool,
+        String name,
+        long sizeBytes,
+        SortedSet<String> tags,
+        @Nullable String keyFile,
+        @Nullable Long quotaBytes,
+        @Nullable String externalOrigin,
+        SortedMap<String, String> options) {
+      this(pool, name, sizeBytes, tags, keyFile, quotaBytes, externalOrigin, options, null);
+    }
+
     /// A volume without options.
     public CreateVolume(
         String pool,

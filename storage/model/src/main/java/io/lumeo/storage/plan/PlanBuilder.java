@@ -15,7 +15,7 @@ import io.lumeo.storage.content.CloneBasedInspector;
 import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.naming.IoLimitTags;
 import io.lumeo.storage.naming.SnapshotAliasMapper;
-import io.lumeo.storage.naming.VolumeGrant;
+import io.lumeo.storage.naming.VolumeAccessSettings;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
 import java.util.ArrayList;
@@ -446,7 +446,9 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     var tags =
         derivedTags(
             change.source(),
-            CloneBasedInspector.isInspectionClone(change) ? Set.of() : change.tags());
+            CloneBasedInspector.isInspectionClone(change)
+                ? Set.of()
+                : VolumeAccessSettings.encode(change.tags(), change.access()));
     tags.addAll(change.tags());
     tags.add(VolumeTags.CLONE);
     return claim(change.name(), null, null, tags);
@@ -522,11 +524,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     var name = displayName(volume.name());
     var changed = Stream.concat(change.add().stream(), change.remove().stream()).toList();
     VolumeTags.checkNotReserved(changed);
-    if (!VolumeGrant.in(changed).isEmpty() || changed.stream().anyMatch(IoLimitTags::isLimit)) {
-      throw new Refused(
-          "the grants and I/O limits of '%s' are not tags; grant, revoke or set them with their own commands"
-              .formatted(name));
-    }
+    VolumeAccessSettings.requireNoneIn(changed);
     if (VolumeTags.isEncrypted(changed)) {
       throw new Refused(
           "encryption of '%s' cannot be turned on or off; copy its files to a new volume"
