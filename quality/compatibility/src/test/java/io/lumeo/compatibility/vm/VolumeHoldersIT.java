@@ -113,7 +113,7 @@ class VolumeHoldersIT {
     server = server.restart();
     try (var remote = new Guest("attached/1:m:rw:one/trim-zeroes/generation/0/reconnect/vol0")) {
       query("take-over/2:n:rw:two/vol0");
-      assertThat(lumeo("snapshot create vol0 unasked").stderr())
+      assertThat(lumeo("snapshot create vol0 unasked").stdout())
           .contains("cannot freeze the client");
       assertThat(remote.write(1)).isTrue();
       NbdClient.connect(socket(), "detach/1:m:rw:one/vol0").close();
