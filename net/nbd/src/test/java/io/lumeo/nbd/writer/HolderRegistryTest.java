@@ -235,7 +235,7 @@ class HolderRegistryTest {
     registry.answer(
         VOLUME,
         "id",
-        new NbdPeer("stranger", "one", NbdPeer.Trust.REMOTE, null, null, () -> {}),
+        new NbdPeer("database", "one", NbdPeer.Trust.REMOTE, null, null, () -> {}),
         RequestState.NONE);
     registry.answer(VOLUME, "id", peer("one"), RequestState.FROZEN);
 
