@@ -192,7 +192,6 @@ class RemoteAccessTest {
             "a@monday",
             "missing",
             "reconnect/private",
-            "refresh/private",
             "identify/private",
             "trim-zeroes/generation/0/private",
             PoolHandle.INCOMPLETE_EXPORT_PREFIX + "private")) {

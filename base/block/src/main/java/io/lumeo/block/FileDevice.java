@@ -466,6 +466,14 @@ public final class FileDevice implements BlockDevice {
         supportsAllocate && (!regular || fallocate(0, "allocate", offset, lengthBytes));
   }
 
+  /// Allocates a range of a regular file that may lie beyond its end, without changing its size.
+  /// Does nothing if the file system cannot preallocate.
+  ///
+  /// @throws StorageException.OutOfSpace if the file system is full
+  public void reserve(long offset, long lengthBytes) throws IOException {
+    var _ = fallocate(0, "reserve space for", offset, lengthBytes);
+  }
+
   private static long alignUp(long offset) {
     return alignDown(offset + DEVICE_ALIGNMENT_BYTES - 1);
   }

@@ -86,21 +86,30 @@ class FullDiskIT {
   }
 
   @Test
-  void aHolderIsEnforcedOnAFullDiskAndStoredWithTheNextChange() throws IOException {
+  void aWriterIsStoredOnAFullDiskOrRefused() throws IOException {
     var ballast = directory.resolve("ballast");
     var holders = VolumeHolders.NONE.attach("v", VolumeHolder.node("1".repeat(5000), "one"));
     try (var volumes = ThinVolumeManager.create(files, format(64 * 4096))) {
       var id = volumes.createVolume("v", 32 * MIB, Set.of(), null, null).id();
+      volumes.createSnapshot("s", "v", Set.of());
       Files.write(ballast, new byte[(int) Files.getFileStore(directory).getUsableSpace()]);
 
-      assertThatThrownBy(() -> volumes.holders().replace(id, VolumeHolders.NONE, holders, true))
-          .isInstanceOf(StorageException.OutOfSpace.class);
+      fillCatalog(volumes);
       assertThat(volumes.holders().replace(id, VolumeHolders.NONE, holders, false)).isTrue();
-      assertThatThrownBy(() -> volumes.delete("v", PoolProgressMonitor.NONE))
-          .hasMessageContaining("node@one");
 
-      Files.delete(ballast);
-      volumes.createSnapshot("s", "v", Set.of());
+      useUpReserve(volumes, "s");
+      var other = volumes.get("s").id();
+      assertThatThrownBy(() -> volumes.holders().replace(other, VolumeHolders.NONE, holders, false))
+          .isInstanceOf(StorageException.OutOfSpace.class);
+      var reader =
+          new VolumeHolder(
+              "r", VolumeHolder.Kind.ATTACHMENT, VolumeHolder.Access.READER, "", "", "", "", null);
+      assertThat(
+              volumes
+                  .holders()
+                  .replace(
+                      other, VolumeHolders.NONE, VolumeHolders.NONE.attach("s", reader), false))
+          .isTrue();
     }
     try (var volumes = ThinVolumeManager.open(files, null)) {
       assertThatThrownBy(() -> volumes.rollback("v", "s")).hasMessageContaining("node@one");
@@ -119,7 +128,7 @@ class FullDiskIT {
       try (var filler = volumes.open("data");
           var device = volumes.open(name)) {
         fill(filler);
-        fillCatalog(volumes);
+        useUpReserve(volumes, name);
 
         assertThatThrownBy(() -> volumes.resize(name, BLOCK))
             .isInstanceOf(StorageException.OutOfSpace.class)
@@ -244,5 +253,18 @@ class FullDiskIT {
         return made;
       }
     }
+  }
+
+  private void useUpReserve(ThinVolumeManager volumes, String name) throws IOException {
+    var rest = directory.resolve("rest");
+    fillBut(0, rest);
+    assertThatThrownBy(
+            () -> {
+              for (int i = 0; i < 1000; i++) {
+                volumes.setTags(name, Set.of("t" + i));
+              }
+            })
+        .isInstanceOf(StorageException.OutOfSpace.class);
+    fillBut(0, rest);
   }
 }

@@ -39,6 +39,7 @@ public final class LegacyHolderTags {
                 parts.group(5),
                 parts.group(2),
                 "",
+                "",
                 null,
                 null,
                 HolderRequest.UNSUPPORTED));

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// @param client the name in its grant, or [#LOCAL]
 /// @param host the name of its host, or the network address of a remote guest
 /// @param machine for an attachment, an ID of its machine that survives a reboot; otherwise empty
+/// @param address the network address from which a remote attachment was made; otherwise empty
 /// @param gateway the node name of its gateway; empty in a pool
 /// @param lifetime null unless it runs on its server's host
 /// @param endpoints null unless it is a guest with a certificate
@@ -33,6 +34,7 @@ public record VolumeHolder(
     String client,
     String host,
     String machine,
+    String address,
     String gateway,
     @Nullable HolderLifetime lifetime,
     @Nullable TcpEndpoints endpoints,
@@ -65,7 +67,7 @@ public record VolumeHolder(
     BLOCKED
   }
 
-  /// A holder without endpoints or a request.
+  /// A holder without an address, endpoints or a request.
   public VolumeHolder(
       String id,
       Kind kind,
@@ -75,7 +77,7 @@ public record VolumeHolder(
       String machine,
       String gateway,
       @Nullable HolderLifetime lifetime) {
-    this(id, kind, access, client, host, machine, gateway, lifetime, null, HolderRequest.NONE);
+    this(id, kind, access, client, host, machine, "", gateway, lifetime, null, HolderRequest.NONE);
   }
 
   /// The reservation of a Kubernetes node.
@@ -141,12 +143,32 @@ public record VolumeHolder(
 
   VolumeHolder with(Access newAccess, String newGateway) {
     return new VolumeHolder(
-        id, kind, newAccess, client, host, machine, newGateway, lifetime, endpoints, request);
+        id,
+        kind,
+        newAccess,
+        client,
+        host,
+        machine,
+        address,
+        newGateway,
+        lifetime,
+        endpoints,
+        request);
   }
 
   VolumeHolder with(@Nullable TcpEndpoints newEndpoints, HolderRequest newRequest) {
     return new VolumeHolder(
-        id, kind, access, client, host, machine, gateway, lifetime, newEndpoints, newRequest);
+        id,
+        kind,
+        access,
+        client,
+        host,
+        machine,
+        address,
+        gateway,
+        lifetime,
+        newEndpoints,
+        newRequest);
   }
 
   VolumeHolder with(Access newAccess) {
@@ -159,7 +181,16 @@ public record VolumeHolder(
     var fields =
         new ArrayList<Object>(
             List.of(
-                id, kind, access, client, host, machine, gateway, request.state(), request.id()));
+                id,
+                kind,
+                access,
+                client,
+                host,
+                machine,
+                address,
+                gateway,
+                request.state(),
+                request.id()));
     fields.addAll(
         endpoints == null
             ? List.of("")
@@ -191,6 +222,7 @@ public record VolumeHolder(
       var client = in.next();
       var host = in.next();
       var machine = in.next();
+      var address = in.next();
       var gateway = in.next();
       var request = new HolderRequest(HolderRequest.RequestState.valueOf(in.next()), in.next());
       var server = in.next();
@@ -208,7 +240,7 @@ public record VolumeHolder(
                   in.next())
               : null;
       return new VolumeHolder(
-          id, kind, access, client, host, machine, gateway, lifetime, endpoints, request);
+          id, kind, access, client, host, machine, address, gateway, lifetime, endpoints, request);
     } catch (NoSuchElementException e) {
       throw new IllegalArgumentException("a holder lacks a field", e);
     }

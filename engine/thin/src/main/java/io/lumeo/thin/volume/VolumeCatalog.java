@@ -1,5 +1,6 @@
 package io.lumeo.thin.volume;
 
+import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.block.holder.LegacyHolderTags;
@@ -96,6 +97,10 @@ public final class VolumeCatalog implements Closeable {
 
   private static final int BLOCK_BYTES = 4096;
 
+  /// Allocated beyond the end of the file, so that volumes can be attached and deleted on a full
+  /// disk.
+  private static final int RESERVE_BYTES = 64 << 10;
+
   /// Separates the records of one line. It is escaped in values.
   private static final String RECORD_SEPARATOR = ";";
 
@@ -165,6 +170,9 @@ public final class VolumeCatalog implements Closeable {
 
   /// The file offset of the next record.
   private long end;
+
+  /// The offset up to which the file is known to be allocated. A truncation frees the reserve.
+  private long reservedEnd;
 
   /// Whether appending is unsafe: the file is missing, has a damaged line in the middle, or a
   /// change failed midway.
@@ -490,6 +498,11 @@ public final class VolumeCatalog implements Closeable {
   }
 
   private void put(Collection<Entry> changed, List<String> records) throws IOException {
+    if (!needsRewrite
+        && changed.stream().anyMatch(it -> !entries.containsKey(it.volume().id()))
+        && !tryReserve()) {
+      throw diskFull(); // scheduled snapshots would use up the reserve
+    }
     write(records);
     changed.forEach(this::apply);
     compactIfNeeded();
@@ -550,6 +563,7 @@ public final class VolumeCatalog implements Closeable {
   /// Continues in another file, which has the [#compacted] content.
   synchronized void moveTo(Path target) throws IOException {
     file = target;
+    reservedEnd = 0;
     end = compacted(target, List.of()).length;
     lines = 2 + liveLines();
     shutdownRecord = null;
@@ -634,6 +648,26 @@ public final class VolumeCatalog implements Closeable {
         to.force(false);
       }
     });
+    reservedEnd = 0;
+    var _ = tryReserve();
+  }
+
+  /// Allocates the reserve. Returns false if the disk is full.
+  private synchronized boolean tryReserve() {
+    long wanted = Math.ceilDiv(end + RESERVE_BYTES, BLOCK_BYTES) * BLOCK_BYTES;
+    if (reservedEnd < wanted) {
+      try (var dir = TrustedDirectory.openParentOf(file);
+          var device = dir.openDevice(fileName(), FileDevice.AccessMode.READ_WRITE)) {
+        device.reserve(end, wanted - end);
+        reservedEnd = wanted;
+      } catch (StorageException.OutOfSpace _) {
+        return false;
+      } catch (IOException e) {
+        LOG.log(
+            System.Logger.Level.DEBUG, "cannot reserve space for {0}: {1}", file, e.getMessage());
+      }
+    }
+    return true;
   }
 
   private synchronized void write(List<String> records) throws IOException {
@@ -652,6 +686,7 @@ public final class VolumeCatalog implements Closeable {
       changeCount += records.stream().filter(record -> !record.startsWith(HOLDERS)).count();
       shutdownRecord = null;
       shutdownRecordDue = true;
+      var _ = tryReserve();
     } catch (StorageException e) {
       throw e;
     } catch (IOException e) {
@@ -698,6 +733,7 @@ public final class VolumeCatalog implements Closeable {
     needsRewrite = true;
     try {
       if (to.size() > end) {
+        reservedEnd = 0;
         to.truncate(end);
       }
       writeFully(to, bytes, end);
@@ -728,14 +764,16 @@ public final class VolumeCatalog implements Closeable {
     if (directory != null
         && Files.exists(directory)
         && Files.getFileStore(directory).getUsableSpace() < lengthBytes + 2 * BLOCK_BYTES) {
-      var full =
-          new StorageException.OutOfSpace(
-              "cannot write %s: its file system is full; free some space and try again"
-                  .formatted(file));
+      var full = diskFull();
       full.initCause(cause);
       return full;
     }
     return new IOException("cannot write %s: %s".formatted(file, cause.getMessage()), cause);
+  }
+
+  private StorageException diskFull() {
+    return new StorageException.OutOfSpace(
+        "cannot write %s: its file system is full; free some space and try again".formatted(file));
   }
 
   /// The change is already durable, so a failed compaction does not fail it. Compaction is retried
@@ -748,6 +786,7 @@ public final class VolumeCatalog implements Closeable {
     try {
       runUninterruptibly(() -> rewrite(List.of()));
       compactionThreshold = MIN_OBSOLETE_LINES;
+      var _ = tryReserve();
     } catch (IOException e) {
       compactionThreshold = 2 * lines;
       LOG.log(
@@ -769,6 +808,7 @@ public final class VolumeCatalog implements Closeable {
     close();
     channel = fresh;
     end = bytes.length;
+    reservedEnd = 0;
     lines = 2 + liveLines() + more.size();
     needsRewrite = true; // until its name is durable
     syncDirectory(file);

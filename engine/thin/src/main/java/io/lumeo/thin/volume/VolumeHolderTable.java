@@ -1,6 +1,6 @@
 package io.lumeo.thin.volume;
 
-import io.lumeo.block.StorageException;
+import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.thin.ThinDeviceId;
 import java.io.IOException;
@@ -38,8 +38,8 @@ public final class VolumeHolderTable {
 
   /// Replaces a record, or returns false if its entries are no longer those of `expected`.
   ///
-  /// @param mustPersist if false, a full disk or a read-only pool keeps the record in memory until
-  ///   the next change of the catalog, so that its data stays accessible
+  /// @param mustPersist if false, a release or a read-only attachment that cannot be stored stays
+  ///   in memory until the next change of the catalog. Forgetting it admits no second writer
   /// @throws IOException if the volume is gone, the pool is closed, or the record cannot be stored
   public boolean replace(
       ThinDeviceId id, VolumeHolders expected, VolumeHolders next, boolean mustPersist)
@@ -52,15 +52,14 @@ public final class VolumeHolderTable {
       }
       var newer =
           new VolumeHolders(Math.max(next.version(), get(id).version() + 1), next.entries());
-      // A repair needs the catalog's shutdown record, which a write would remove.
-      if (!mustPersist && !registry.isIntact()) {
-        catalog.setHoldersInMemory(id, newer);
+      if (!mustPersist && registry.isReadOnly()) {
+        catalog.setHoldersInMemory(id, newer); // nobody can write through this process
         return true;
       }
       try {
-        catalog.setHolders(id, newer);
-      } catch (StorageException.OutOfSpace e) {
-        if (mustPersist) {
+        store(id, newer);
+      } catch (IOException e) {
+        if (mustPersist || !isSafeToForget(expected, next)) {
           throw e;
         }
         LOG.log(
@@ -72,5 +71,19 @@ public final class VolumeHolderTable {
       }
       return true;
     }
+  }
+
+  /// A write removes the catalog's shutdown record, which the repair of a damaged pool needs.
+  private void store(ThinDeviceId id, VolumeHolders record) throws IOException {
+    var shutdown = catalog.shutdownRecord();
+    catalog.setHolders(id, record);
+    if (shutdown != null && !registry.isIntact()) {
+      catalog.writeShutdownRecord(shutdown);
+    }
+  }
+
+  private static boolean isSafeToForget(VolumeHolders before, VolumeHolders after) {
+    return after.select(it -> !before.entries().contains(it)).stream()
+        .allMatch(it -> it.kind() == VolumeHolder.Kind.ATTACHMENT && !it.mayWrite());
   }
 }

@@ -267,6 +267,10 @@ public final class VolumeRegistry implements Closeable {
     return mode != PoolMode.READ_ONLY && mode != PoolMode.FAIL;
   }
 
+  boolean isReadOnly() {
+    return pool.options().readOnly();
+  }
+
   /// Removes the entry of a deleted device exactly once, because its id may soon be reused.
   void removeDeleted(ThinDeviceId id) throws IOException {
     try (var _ = lock()) {

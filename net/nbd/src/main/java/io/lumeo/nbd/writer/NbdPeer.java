@@ -49,6 +49,7 @@ public record NbdPeer(
         client,
         host,
         "",
+        "",
         gateway,
         lifetime,
         endpoints,
@@ -65,6 +66,7 @@ public record NbdPeer(
         client,
         VolumeHolder.sanitize(requested.host()),
         VolumeHolder.sanitize(requested.machine()),
+        isRemote() ? host : "",
         gateway,
         Optional.ofNullable(requested.lifetime())
             .filter(it -> isTrusted() && !it.hasEnded(true))

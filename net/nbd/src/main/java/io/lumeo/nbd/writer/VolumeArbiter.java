@@ -258,6 +258,7 @@ final class VolumeArbiter {
   private boolean isPredecessor(VolumeHolder old, VolumeHolder wanted, NbdPeer peer) {
     return !old.equals(wanted)
         && old.hasSameOrigin(wanted)
+        && (old.address().isEmpty() || old.address().equals(wanted.address()))
         && (wanted.mayWrite() || !old.mayWrite() || old.lifetime() != null)
         && connections.stream()
             .noneMatch(it -> it.holder().equals(old.id()) && !it.peer.name().equals(peer.name()));

@@ -30,6 +30,8 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// The cases with concurrent requests or timing, which the sequential `HolderModelTest` cannot
 /// reach.
@@ -118,15 +120,20 @@ class HolderRegistryTest {
     public void close() {}
   }
 
-  @Test
-  void successorWaitsForTheWriteInFlight() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void retryOrSuccessorWaitsForTheWriteInFlight(boolean isRetry) throws Exception {
     attach("old", "one", Access.WRITER);
     var late = new FutureTask<>(() -> write(connect("one", "#old"), 0, 1));
     Thread.startVirtualThread(late);
     gated.awaitWaiting(1);
-    registry.attach(storage, holder("new", Access.WRITER, null), peer("two"), true);
+    if (!isRetry) {
+      registry.attach(storage, holder("new", Access.WRITER, null), peer("two"), true);
+    }
 
-    var next = new FutureTask<>(() -> write(connect("two", "#new"), UNGATED_OFFSET, 2));
+    var next =
+        new FutureTask<>(() ->
+            write(isRetry ? connect("one", "#old") : connect("two", "#new"), UNGATED_OFFSET, 2));
     var successor = Thread.ofPlatform().start(next);
     await().until(() -> next.isDone() || successor.getState() == Thread.State.TIMED_WAITING);
     assertThat(next).isNotDone();
@@ -147,10 +154,10 @@ class HolderRegistryTest {
   @Test
   void rebootedMachineReplacesItsAttachmentButACloneDoesNot() throws IOException {
     attach("first", "one", Access.WRITER);
-    var halfOpen = connect("one", "#first");
 
     assertThatThrownBy(() -> attach("clone", "two", Access.WRITER))
         .isInstanceOf(StorageException.Busy.class);
+    var halfOpen = connect("one", "#first");
     attach("rebooted", "one", Access.WRITER);
 
     assertThat(write(halfOpen)).isFalse();

@@ -89,7 +89,7 @@ class GuestOnPoolIT {
 
     lumeo.run("snapshot", "create", "load", "private").expectSuccess();
     lumeo.run("clone", "load@private", "clone").expectSuccess();
-    for (var export : List.of("", "load@private", "private", "clone", "refresh/vol0")) {
+    for (var export : List.of("", "load@private", "private", "clone")) {
       asUser(QEMU_USER, export).expectExit(1);
     }
     lumeo.run("volume", "grant", "clone", "--user", "daemon").expectSuccess();

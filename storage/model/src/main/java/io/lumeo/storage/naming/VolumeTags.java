@@ -210,14 +210,7 @@ public final class VolumeTags {
     return valueOf(KEY_FILE, tags);
   }
 
-  /// The tag that restricts a cluster volume to the gateway with this node name. A name that is no
-  /// gateway's, such as `none`, excludes all. Remove the previous tag in the change that adds this
-  /// one.
-  public static String attachedTo(String node) {
-    return LegacyHolderTags.ATTACHED_TO + node;
-  }
-
-  /// The node name in the tag of [#attachedTo].
+  /// The node name in the tag with which 0.2.0 restricted a cluster volume to one gateway.
   public static Optional<String> attachedToIn(Collection<String> tags) {
     return valueOf(LegacyHolderTags.ATTACHED_TO, tags);
   }

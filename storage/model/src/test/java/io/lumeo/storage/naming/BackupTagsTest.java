@@ -2,6 +2,7 @@ package io.lumeo.storage.naming;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.holder.LegacyHolderTags;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -27,7 +28,7 @@ class BackupTagsTest {
         .allMatch(VolumeTags::isRestorable);
     assertThat(
             List.of(
-                VolumeTags.attachedTo("node"),
+                LegacyHolderTags.ATTACHED_TO + "node",
                 VolumeTags.restoredFrom("1234"),
                 VolumeTags.hold("me")))
         .noneMatch(VolumeTags::isRestorable);

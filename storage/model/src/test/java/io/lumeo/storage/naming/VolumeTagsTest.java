@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.holder.LegacyHolderTags;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
@@ -83,7 +84,7 @@ class VolumeTagsTest {
 
   @Test
   void anAttachmentCanBeSetButIsNotInherited() {
-    var tags = tags("a", VolumeTags.attachedTo("node-1"));
+    var tags = tags("a", LegacyHolderTags.ATTACHED_TO + "node-1");
 
     assertThat(VolumeTags.attachedToIn(tags)).contains("node-1");
     assertThatCode(() -> VolumeTags.checkNotReserved(tags)).doesNotThrowAnyException();
