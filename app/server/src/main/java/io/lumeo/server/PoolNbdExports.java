@@ -18,7 +18,6 @@ import io.lumeo.storage.naming.VolumeGrant;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.IncompleteCopyValidator;
-import io.lumeo.thin.ThinDevice;
 import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.volume.ThinVolume;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -81,7 +80,12 @@ public final class PoolNbdExports implements NbdExportProvider {
   /// volume.
   @Override
   public NbdExport open(String name) throws IOException {
-    return open(find(name), null);
+    return open(find(name), null, false);
+  }
+
+  @Override
+  public NbdExport openReconnecting(String name) throws IOException {
+    return open(find(name), null, true);
   }
 
   @Override
@@ -104,8 +108,7 @@ public final class PoolNbdExports implements NbdExportProvider {
         volumeOf(grant)
             .orElseThrow(() ->
                 new StorageException.NotFound("'%s' has been deleted".formatted(grant.export())));
-    var export = open(volume, grant);
-    return reconnects ? export.forReconnectingClient() : export;
+    return open(volume, grant, reconnects);
   }
 
   private Stream<NbdGrant> grantsOf(ThinVolume volume) {
@@ -134,7 +137,8 @@ public final class PoolNbdExports implements NbdExportProvider {
   }
 
   /// @param grant null for a client that may use all volumes, and so may learn a clone's origin
-  private NbdExport open(ThinVolume volume, @Nullable NbdGrant grant) throws IOException {
+  private NbdExport open(ThinVolume volume, @Nullable NbdGrant grant, boolean reconnects)
+      throws IOException {
     enter(volume);
     try {
       // Read again after entering: until then it could still be rolled back or moved to the trash.
@@ -147,7 +151,7 @@ public final class PoolNbdExports implements NbdExportProvider {
           this,
           volume.id(),
           volume.name(),
-          volumes.open(volume.id()),
+          reconnects ? volumes.openReconnecting(volume.id()) : volumes.open(volume.id()),
           grant == null ? description(volume) : "volume",
           grant,
           Optional.of(new NbdContentId(volumes.uuid(volume), VolumeTags.generationIn(tags))));
@@ -323,14 +327,6 @@ public final class PoolNbdExports implements NbdExportProvider {
       return grant == null && context.startsWith(ChangedBlocksMetadataContext.NAMESPACE)
           ? owner.changes(name, context.substring(ChangedBlocksMetadataContext.NAMESPACE.length()))
           : null;
-    }
-
-    @Override
-    public NbdExport forReconnectingClient() {
-      return device instanceof ThinDevice thin
-          ? new VolumeExport(
-              owner, id, name, new MappingCommittingDevice(thin), description, grant, contentId)
-          : this;
     }
 
     @Override

@@ -7,6 +7,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
@@ -406,6 +407,33 @@ public final class FileDevice implements BlockDevice {
     } finally {
       flushLock.unlock();
     }
+  }
+
+  /// Flushes its whole file system. Unlike [#flush], this also reports a failed writeback that a
+  /// killed process has already seen, or whose inode has been evicted.
+  ///
+  /// @throws IOException if a write to any file has failed since the last such call
+  public void flushFileSystem() throws IOException {
+    int result = descriptor.syncFileSystem();
+    if (result < 0) {
+      throw failure("flush the file system of", 0, sizeBytes, result);
+    }
+  }
+
+  /// Returns text that stays the same, in any process, as long as the kernel keeps the file's
+  /// unflushed writes. It is empty if the file system gives no such evidence, and for a block
+  /// device.
+  ///
+  /// @throws IOException if `/proc` or `/sys` is unreadable
+  public Optional<String> pageCacheIdentity() throws IOException {
+    return regular ? descriptor.pageCacheIdentity() : Optional.empty();
+  }
+
+  /// Returns the time of the last write by any process.
+  ///
+  /// @throws IOException if the device is closed
+  public FileTime modificationTime() throws IOException {
+    return descriptor.modificationTime();
   }
 
   private void checkNoFailedFlush() throws StorageException.Failed {

@@ -2,12 +2,15 @@ package io.lumeo.block;
 
 import io.lumeo.block.linux.Errno;
 import io.lumeo.block.linux.LinuxSyscalls;
+import io.lumeo.block.linux.PageCacheIdentity;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.ref.Cleaner;
 import java.lang.ref.Reference;
+import java.nio.channels.ClosedChannelException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -195,6 +198,35 @@ class NativeFileHandle {
   int sync() {
     try {
       return begin() ? LinuxSyscalls.fdatasync(fd) : -Errno.EBADF;
+    } finally {
+      end();
+    }
+  }
+
+  int syncFileSystem() {
+    try {
+      return begin() ? LinuxSyscalls.syncfs(fd) : -Errno.EBADF;
+    } finally {
+      end();
+    }
+  }
+
+  Optional<String> pageCacheIdentity() throws IOException {
+    try {
+      return begin()
+          ? PageCacheIdentity.of(fd, DeviceNumber.of(device()).toString(), inode())
+          : Optional.empty();
+    } finally {
+      end();
+    }
+  }
+
+  FileTime modificationTime() throws IOException {
+    try {
+      if (!begin()) {
+        throw new ClosedChannelException();
+      }
+      return Files.getLastModifiedTime(procPath());
     } finally {
       end();
     }

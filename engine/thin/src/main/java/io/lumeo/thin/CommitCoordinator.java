@@ -1,5 +1,6 @@
 package io.lumeo.thin;
 
+import io.lumeo.block.BlockDevice;
 import io.lumeo.persistentdata.FreedBlockSet;
 import io.lumeo.thin.metadata.PoolMetadata;
 import java.io.IOException;
@@ -49,6 +50,9 @@ final class CommitCoordinator {
   // lock.
   private int expectedCallers;
   private Instant batchDeadline = Instant.EPOCH;
+
+  /// The log's position at the last seal. Guarded by the commit lock.
+  private long sealedPosition;
 
   private volatile boolean dataDirty;
 
@@ -230,7 +234,9 @@ final class CommitCoordinator {
       }
       if (sealed != null) {
         runFirstCommitHook();
+        pool.log.beginCommit(sealed.superblock(), sealedPosition);
         sealed.write();
+        pool.log.endCommit();
       }
       return sealed == null ? null : complete(sealed);
     } catch (IOException | RuntimeException | Error e) {
@@ -254,6 +260,7 @@ final class CommitCoordinator {
     try {
       pool.requireReadable();
       var metadata = pool.metadata();
+      sealedPosition = pool.log.position();
       return !pool.isBroken() && metadata.isChanged() ? pool.runOrAbort(metadata::seal) : null;
     } finally {
       pool.unlock();
@@ -281,17 +288,8 @@ final class CommitCoordinator {
   /// Discards freed blocks on the data device and releases them. Runs without the commit lock, so
   /// other commits are not delayed.
   private void discardAndRelease(PendingDiscard freed) {
-    long blockBytes = pool.dataBlockBytes;
     try {
-      freed
-          .blocks()
-          .forEachRun(
-              (begin, end) -> pool.data.discard(begin * blockBytes, (end - begin) * blockBytes));
-    } catch (IOException e) {
-      LOG.log(
-          System.Logger.Level.WARNING,
-          "cannot discard freed blocks on the data device: {0}",
-          e.getMessage());
+      discard(freed.blocks(), pool.data, pool.dataBlockBytes);
     } finally {
       pool.lock();
       try {
@@ -300,6 +298,19 @@ final class CommitCoordinator {
       } finally {
         pool.unlock();
       }
+    }
+  }
+
+  /// A failure only wastes space.
+  static void discard(FreedBlockSet blocks, BlockDevice data, long blockBytes) {
+    try {
+      blocks.forEachRun(
+          (begin, end) -> data.discard(begin * blockBytes, (end - begin) * blockBytes));
+    } catch (IOException e) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "cannot discard freed blocks on the data device: {0}",
+          e.getMessage());
     }
   }
 

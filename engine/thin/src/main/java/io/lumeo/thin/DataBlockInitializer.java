@@ -1,6 +1,7 @@
 package io.lumeo.thin;
 
 import io.lumeo.block.BlockDevice;
+import io.lumeo.block.ExtentState;
 import io.lumeo.thin.metadata.BlockMapping;
 import io.lumeo.thin.metadata.ThinDeviceState;
 import java.io.IOException;
@@ -78,7 +79,7 @@ final class DataBlockInitializer {
   private boolean canSkipZeroing(long base, long mapping, long blockOffset) throws IOException {
     return mapping == BlockMapping.HOLE
         && !originCovers(blockOffset)
-        && (!pool.options().zeroNewBlocks() || pool.isZeroed(base, blockBytes));
+        && (!pool.options().zeroNewBlocks() || isZeroed(data, base, blockBytes));
   }
 
   boolean originCovers(long blockOffset) {
@@ -107,5 +108,19 @@ final class DataBlockInitializer {
     } else {
       data.read(BlockMapping.dataBlock(mapping) * blockBytes + inBlock, target);
     }
+  }
+
+  /// Whether a range of the data device is known to read as zeroes, so that a new block there need
+  /// not be zeroed.
+  static boolean isZeroed(BlockDevice data, long offset, long lengthBytes) throws IOException {
+    boolean[] zeroed = {true};
+    data.extents(
+        offset,
+        lengthBytes,
+        (_, _, extent) -> {
+          zeroed[0] = extent == ExtentState.HOLE || extent == ExtentState.ZERO;
+          return zeroed[0];
+        });
+    return zeroed[0];
   }
 }

@@ -29,6 +29,7 @@ final class PoolState {
   final BlockDevice data;
   final long dataBlockBytes;
   final PoolEventDispatcher events = new PoolEventDispatcher();
+  final MappingLog log = new MappingLog();
 
   /// Held for the duration of a commit. Acquired before the metadata lock.
   final ReentrantLock commitLock = new ReentrantLock();
@@ -283,6 +284,7 @@ final class PoolState {
         return;
       }
       lastFailure = broken;
+      log.invalidate();
       recover();
       broken = null;
       signalChange();

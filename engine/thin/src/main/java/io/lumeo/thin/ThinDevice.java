@@ -12,7 +12,6 @@ import java.lang.foreign.MemorySegment;
 import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.StampedLock;
 import org.jspecify.annotations.Nullable;
 
@@ -38,8 +37,8 @@ public final class ThinDevice implements BlockDevice {
   private final DataBlockInitializer content;
   private final AtomicBoolean closed = new AtomicBoolean();
 
-  /// The value of [ThinDeviceState#updates] that is known to be committed; none at first.
-  private final AtomicLong committedUpdates = new AtomicLong(-1);
+  private final boolean wasReverted;
+  private volatile boolean survivesRestarts;
 
   /// The check applied to client writes.
   private final WriteCheck boundsCheck = this::requireInBounds;
@@ -53,6 +52,7 @@ public final class ThinDevice implements BlockDevice {
     this.blockBytes = pool.dataBlockBytes();
     this.grid = new BlockGeometry(blockBytes);
     this.data = pool.data();
+    this.wasReverted = state.isReverted;
     this.content = new DataBlockInitializer(pool, state);
   }
 
@@ -177,6 +177,17 @@ public final class ThinDevice implements BlockDevice {
 
   @Override
   public void write(long offset, MemorySegment source) throws IOException {
+    writePieces(offset, source);
+    completeChange();
+  }
+
+  @Override
+  public void writeThrough(long offset, MemorySegment source) throws IOException {
+    writePieces(offset, source);
+    flush();
+  }
+
+  private void writePieces(long offset, MemorySegment source) throws IOException {
     checkWritable(offset, source.byteSize());
     if (source.byteSize() == 0) {
       return; // would otherwise provision a block, possibly past the end of the device
@@ -315,16 +326,27 @@ public final class ThinDevice implements BlockDevice {
     pool.commit();
   }
 
-  /// Makes earlier writes and discards survive a crash of this process, though not of the machine.
-  /// Their data is with the operating system already, but new mappings are only in memory. Commits
-  /// if this device may have any, and otherwise returns at once.
-  ///
-  /// @throws IOException if the commit fails
-  public void commitMappings() throws IOException {
-    long updates = state.updates.get();
-    if (committedUpdates.get() < updates) {
-      flush();
-      committedUpdates.accumulateAndGet(updates, Math::max);
+  /// Makes each completed write and discard of this handle survive a crash of this process, though
+  /// not of the machine, for a client that reconnects and does not repeat them. New mappings go to
+  /// the pool's [log][ThinPool#startLog], or are committed if it has none. If a failed commit loses
+  /// them, all I/O of the handle fails.
+  public void surviveRestarts() {
+    survivesRestarts = true;
+    if (!readOnly) {
+      pool.markDataDirty(); // its next flush must cover what it wrote through a killed process
+    }
+  }
+
+  /// Without a log, writes wait for a commit as they would for a network, and concurrent ones share
+  /// it.
+  @Override
+  public boolean isRemote() {
+    return survivesRestarts && !pool.isLogging();
+  }
+
+  private void completeChange() throws IOException {
+    if (survivesRestarts) {
+      pool.preserveMappings(state);
     }
   }
 
@@ -340,6 +362,7 @@ public final class ThinDevice implements BlockDevice {
       return;
     }
     splitRange(offset, lengthBytes, this::zeroIfExclusive, this::unmap);
+    completeChange();
   }
 
   @Override
@@ -350,6 +373,7 @@ public final class ThinDevice implements BlockDevice {
       case MAY_PUNCH -> splitRange(offset, lengthBytes, this::zeroIfNeeded, this::unmapOrZero);
       case KEEP_ALLOCATED -> splitRange(offset, lengthBytes, this::zeroPiece, this::zeroBlocks);
     }
+    completeChange();
   }
 
   /// Ranges covered by the external origin need explicit zeroes.
@@ -835,6 +859,11 @@ public final class ThinDevice implements BlockDevice {
     if (closed.get()) {
       throw new StorageException.Failed(
           "thin device %s is closed; open it again".formatted(state.id));
+    }
+    if (state.isReverted && survivesRestarts && !wasReverted) {
+      throw new StorageException.Failed(
+          "thin device %s lost completed writes when the pool rolled back to its last commit; attach it again"
+              .formatted(state.id));
     }
     if (state.lost) {
       throw new StorageException.Failed(

@@ -1,7 +1,6 @@
 package io.lumeo.thin;
 
 import io.lumeo.block.BlockDevice;
-import io.lumeo.block.ExtentState;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.persistentdata.TransactionManager;
@@ -195,6 +194,7 @@ public final class ThinPool implements Closeable {
   /// reservation had failed.
   boolean provision(long virtualBlock, Reservation reservation) throws IOException {
     return map(
+        virtualBlock,
         reservation,
         now -> now.provision(reservation.device(), virtualBlock, reservation.dataBlock()));
   }
@@ -202,12 +202,14 @@ public final class ThinPool implements Closeable {
   /// Like [#provision], but replaces the mapping of a shared block.
   boolean unshare(long virtualBlock, Reservation reservation, long sharedBlock) throws IOException {
     return map(
+        virtualBlock,
         reservation,
         now ->
             now.unshare(reservation.device(), virtualBlock, reservation.dataBlock(), sharedBlock));
   }
 
-  private boolean map(Reservation reservation, MetadataUpdate change) throws IOException {
+  private boolean map(long virtualBlock, Reservation reservation, MetadataUpdate change)
+      throws IOException {
     state.lock();
     try {
       state.requireReadable();
@@ -219,7 +221,11 @@ public final class ThinPool implements Closeable {
       if (!metadata.canAllocate(metadata.blocksForUpdate())) {
         return false;
       }
-      apply(change);
+      var device = reservation.device();
+      applyLogged(
+          device,
+          new MappingLogRecord.MapBlock(device.id, virtualBlock, reservation.dataBlock()),
+          change);
       if (reservation.additional()) {
         reservation.device().reservedBlocks--;
       }
@@ -262,7 +268,10 @@ public final class ThinPool implements Closeable {
       if (!hasMetadataSpace(now -> estimate.blocks(now, step), commitsLeft)) {
         return begin;
       }
-      apply(now -> now.unmap(device, begin, begin + step));
+      applyLogged(
+          device,
+          new MappingLogRecord.UnmapBlocks(device.id, begin, begin + step),
+          now -> now.unmap(device, begin, begin + step));
       if (state.mode() == PoolMode.OUT_OF_DATA_SPACE) {
         commits.scheduleEarly();
       }
@@ -344,6 +353,7 @@ public final class ThinPool implements Closeable {
         device.sizeBytes = sizeBytes;
         device.externalOrigin = externalOrigin;
         device.quotaBlocks = Long.MAX_VALUE;
+        device.logPosition = state.log.position();
       }
       return new ThinDevice(this, device, readOnly);
     } finally {
@@ -475,6 +485,7 @@ public final class ThinPool implements Closeable {
           now.rollBack(target, source, displaced);
           var device = now.pinned(target);
           if (device != null) {
+            device.logPosition = state.log.append(null);
             whenOpen.accept(device);
           }
         });
@@ -956,12 +967,15 @@ public final class ThinPool implements Closeable {
     long target = blocks * Superblock.BLOCK_BYTES;
     var device = state.metadataDevice;
     long before = device.sizeBytes();
-    if (target > before) {
-      device.extend(target);
-      device.writeZeroes(before, target - before, WriteZeroesMode.KEEP_ALLOCATED);
+    try (Closeable _ = state.log::endMetadataWrite) {
+      state.log.beginMetadataWrite();
+      if (target > before) {
+        device.extend(target);
+        device.writeZeroes(before, target - before, WriteZeroesMode.KEEP_ALLOCATED);
+      }
+      // All of it: an earlier attempt may have extended the device and then run out of space.
+      device.allocate(0, Math.max(0, target));
     }
-    // All of it: an earlier attempt may have extended the device and then run out of space.
-    device.allocate(0, Math.max(0, target));
     extendMetadataTo(blocks, newBytes);
   }
 
@@ -1108,7 +1122,22 @@ public final class ThinPool implements Closeable {
     }
   }
 
+  /// Applies an update that only a commit can preserve.
   private void apply(MetadataUpdate change) throws IOException {
+    update(change);
+    state.log.append(null);
+  }
+
+  /// The record comes first: another request may rely on the update as soon as it is visible.
+  private void applyLogged(ThinDeviceState device, MappingLogRecord record, MetadataUpdate change)
+      throws IOException {
+    update(now -> {
+      device.logPosition = state.log.append(record);
+      change.apply(now);
+    });
+  }
+
+  private void update(MetadataUpdate change) throws IOException {
     if (state.isBroken()) {
       throw state.readOnlyError();
     }
@@ -1126,6 +1155,42 @@ public final class ThinPool implements Closeable {
     commits.commit();
   }
 
+  /// Starts to log mappings in an unused file, so that [ThinDevice#surviveRestarts] needs no
+  /// commits. The caller closes the file after [#stopLog] or [#close].
+  ///
+  /// @throws IOException if the pool is read-only, or the file is unsuitable or cannot be written
+  public void startLog(MappingLogStore store) throws IOException {
+    state.commitLock.lock();
+    try {
+      state.requireWritable();
+      state.log.start(store, state.metadataDevice);
+    } finally {
+      state.commitLock.unlock();
+    }
+  }
+
+  /// Commits and stops logging. I/O pauses for a second, short commit.
+  ///
+  /// @throws IOException if the log stays pending, because completed writes may be lost
+  public void stopLog() throws IOException {
+    commits.makeDurable();
+    try (var _ = stripes.lockAll()) {
+      commits.makeDurable();
+      state.log.stop();
+    }
+  }
+
+  boolean isLogging() {
+    return state.log.isStarted();
+  }
+
+  /// Makes the changes of a device's mappings survive this process.
+  void preserveMappings(ThinDeviceState device) throws IOException {
+    if (!state.log.write(device.logPosition)) {
+      commit();
+    }
+  }
+
   /// Runs `action` before the first commit writes any metadata. It must not call the pool or wait
   /// for a thread that does.
   public void beforeFirstCommit(Runnable action) {
@@ -1137,20 +1202,6 @@ public final class ThinPool implements Closeable {
   /// @throws IOException if the metadata device cannot be read
   public PoolShutdownRecord shutdownRecord() throws IOException {
     return metadata().shutdownRecord(state.metadataDevice);
-  }
-
-  /// Whether a range of the data device is known to read as zeroes, so that a new block there need
-  /// not be zeroed.
-  boolean isZeroed(long offset, long lengthBytes) throws IOException {
-    boolean[] zeroed = {true};
-    data.extents(
-        offset,
-        lengthBytes,
-        (_, _, extent) -> {
-          zeroed[0] = extent == ExtentState.HOLE || extent == ExtentState.ZERO;
-          return zeroed[0];
-        });
-    return zeroed[0];
   }
 
   /// Waits for in-flight I/O, commits and stops using the devices, which the caller must close.
@@ -1165,6 +1216,7 @@ public final class ThinPool implements Closeable {
       try {
         if (state.mode() != PoolMode.FAIL) {
           commits.makeDurable();
+          state.log.stop();
         }
       } finally {
         state.close();

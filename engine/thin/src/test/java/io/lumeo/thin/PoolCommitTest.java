@@ -47,26 +47,17 @@ class PoolCommitTest {
   }
 
   @Test
-  void commitMappingsCommitsOnlyAfterTheDeviceWasRemapped() throws IOException {
+  void withoutALogOnlyAWriteThatDependsOnANewMappingCommits() throws IOException {
     try (var scenario = new ThinPoolFixture(64)) {
       var device = scenario.create(0, 8);
-      var otherHandle = scenario.device(0, 8);
-      device.commitMappings();
+      device.surviveRestarts();
 
-      otherHandle.write(0, bytes(1, BLOCK));
+      scenario.device(0, 8).write(0, bytes(1, BLOCK));
       device.write(0, bytes(2, 512)); // in place, but the block's mapping is not committed
-      device.commitMappings();
       assertThat(dirtyBlocks(scenario)).isZero();
 
-      device.discard(0, BLOCK);
-      device.commitMappings();
-      assertThat(dirtyBlocks(scenario)).isZero();
-
-      device.write(0, bytes(3, BLOCK));
-      device.commitMappings();
       scenario.create(1, 8).write(0, bytes(4, BLOCK));
       device.write(0, bytes(5, BLOCK));
-      device.commitMappings();
       assertThat(dirtyBlocks(scenario)).as("after an overwrite").isPositive();
     }
   }

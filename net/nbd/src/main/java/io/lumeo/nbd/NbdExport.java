@@ -50,13 +50,6 @@ public interface NbdExport extends Closeable {
     return List.of();
   }
 
-  /// Returns this export for a client that outlives the server: a completed write must survive a
-  /// crash of the server's process even if it was not flushed, because the client does not send it
-  /// again. Closing the result closes this export.
-  default NbdExport forReconnectingClient() {
-    return this;
-  }
-
   /// The volume's holders as this server last saw them. They are current at the server with the
   /// lease once a forced detach has returned. It is called for every request, and must not block.
   default VolumeHolders holders() {

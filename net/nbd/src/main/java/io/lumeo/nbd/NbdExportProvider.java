@@ -18,11 +18,12 @@ public interface NbdExportProvider {
   /// @throws StorageException.NotFound if the export does not exist
   NbdExport open(String name) throws IOException;
 
-  /// Opens an export under the name [NbdExportName#RECONNECT], as virtual machines do.
+  /// Opens an export for a client that reconnects after a crash of the server, and does not repeat
+  /// its completed writes.
   ///
-  /// @throws StorageException.NotFound if the export does not exist
+  /// @throws IOException as for [#open]
   default NbdExport openReconnecting(String name) throws IOException {
-    return open(name).forReconnectingClient();
+    return open(name);
   }
 
   /// Null if the server need not restrict its exports to one writer.

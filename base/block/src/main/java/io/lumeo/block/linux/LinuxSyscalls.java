@@ -190,6 +190,18 @@ public final class LinuxSyscalls {
     return call(FDATASYNC, descriptor, 0, 0, 0);
   }
 
+  /// Syncs the whole file system of a descriptor.
+  public static int syncfs(int descriptor) {
+    return call(find("syncfs"), descriptor, 0, 0, 0);
+  }
+
+  /// Whether the running kernel has this version or a later one.
+  public static boolean isKernelAtLeast(int major, int minor) {
+    var release = System.getProperty("os.version").split("\\D", -1);
+    return Integer.parseInt(release[0]) * 1000 + Integer.parseInt(release[1])
+        >= major * 1000 + minor;
+  }
+
   public static int ftruncate(int descriptor, long sizeBytes) {
     return call(FTRUNCATE, descriptor, sizeBytes, 0, 0);
   }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /// A change to a cluster's volumes. Volumes and snapshots are identified by uuid, which the caller
 /// chooses at creation. Names are unique within the cluster. Sizes are in bytes.
 public sealed interface ClusterVolumeChange {
-  /// The volumes to which this change adds the tag [VolumeTags#attachedTo].
+  /// The volumes to which this change adds the tag of [VolumeTags#attachedToIn].
   default Stream<String> restrictedVolumes() {
     return switch (this) {
       case Create c -> ifRestricted(c.uuid(), c.tags());

@@ -82,6 +82,10 @@ public final class DiskMirror implements BlockDevice {
     (usesTarget ? source : target).close();
   }
 
+  BlockDevice source() {
+    return source;
+  }
+
   @Override
   public long sizeBytes() {
     return source.sizeBytes();

@@ -2,6 +2,7 @@ package io.lumeo.thin.disk;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentVisitor;
+import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.thin.disk.DiskErrorCounts.Operation;
@@ -50,6 +51,15 @@ public final class PoolDisk implements BlockDevice {
     var mirror = new DiskMirror(this, device, target);
     replace(mirror);
     return mirror;
+  }
+
+  /// The file that it reads now, unless it is simulated.
+  public Optional<FileDevice> file() {
+    var current = device;
+    return (current instanceof DiskMirror mirror ? mirror.source() : current)
+            instanceof FileDevice file
+        ? Optional.of(file)
+        : Optional.empty();
   }
 
   @Override

@@ -1074,7 +1074,7 @@ public final class PoolMetadata {
   }
 
   private void markChanged(ThinDeviceState state) throws IOException {
-    state.updates.incrementAndGet();
+
     if (state.changed) {
       return;
     }

@@ -4,7 +4,6 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.thin.ThinDevice.PendingShrink;
 import io.lumeo.thin.ThinDeviceDetails;
 import io.lumeo.thin.ThinDeviceId;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.StampedLock;
 import org.jspecify.annotations.Nullable;
 
@@ -29,8 +28,11 @@ public final class ThinDeviceState {
   /// tree is unshared, and its entry there is stale.
   public boolean changed;
 
-  /// Counts the updates of this device, each before it becomes visible.
-  public final AtomicLong updates = new AtomicLong();
+  /// The position in the pool's mapping log after the last change of its mappings.
+  public volatile long logPosition;
+
+  /// Set when an aborted transaction has undone changes of its mappings.
+  public volatile boolean isReverted;
 
   /// The number of open handles. Guarded by the metadata lock.
   public int openCount;
@@ -112,6 +114,9 @@ public final class ThinDeviceState {
 
   /// Reverts to the state of the last commit.
   public void reset(ThinDeviceState committed) {
+    if (root != committed.root) {
+      isReverted = true;
+    }
     setRoot(committed.root);
     mappedBlocks = committed.mappedBlocks;
     snapshotTime = committed.snapshotTime;

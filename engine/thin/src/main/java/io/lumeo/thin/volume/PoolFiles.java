@@ -46,6 +46,12 @@ public record PoolFiles(Path metadata, Path data, Path catalog) {
     return catalog.resolveSibling(catalog.getFileName() + ".errors");
   }
 
+  /// The file of the [mapping log][io.lumeo.thin.MappingLogStore], which the first mount or guest
+  /// creates.
+  public Path mappingLog() {
+    return catalog.resolveSibling(catalog.getFileName() + ".redo");
+  }
+
   /// Opens the metadata or data file. In a pool's own directory it applies the checks of
   /// [TrustedDirectory]. Explicitly named files may be symbolic links, such as `/dev/vg/lv`.
   ///

@@ -130,6 +130,7 @@ public final class PoolMove implements Closeable {
     for (var mirror : mirrors) {
       mirror.requireInSync();
     }
+    volumes.log.suspend();
     var files = PoolFiles.in(record.target());
     try (var _ = volumes.registry.lock();
         var directory = TrustedDirectory.open(record.target())) {
@@ -165,6 +166,7 @@ public final class PoolMove implements Closeable {
 
     mirrors.forEach(mirror -> attempt("close a file", () -> mirror.end(isCommitted())));
     mirrors.clear();
+    attempt("start the mapping log", volumes.log::resume);
     volumes.damage().errors().abandonMove();
   }
 

@@ -46,6 +46,7 @@ public final class ThinVolumeManager implements Closeable {
   final ThinPool pool;
   final VolumeCatalog catalog;
   final VolumeRegistry registry;
+  final MappingLogManager log = new MappingLogManager(this);
   volatile PoolFiles files;
 
   private final VolumeDamageManager damage;
@@ -231,10 +232,13 @@ public final class ThinVolumeManager implements Closeable {
       var metadata = new PoolDisk(metadataDevice, errors, false);
       var data = new PoolDisk(dataDevice, errors, true);
       var catalog = register(opened, VolumeCatalog.open(files.catalog()));
-      var pool =
-          register(
-              opened,
-              ThinPool.open(metadata, data, options == null ? catalog.options() : options, clock));
+      var effective = options == null ? catalog.options() : options;
+      MappingLogManager.recover(files, metadata, data, catalog, effective);
+      if (!effective.readOnly() && catalog.shutdownRecord() == null) {
+        metadata
+            .flush(); // a killed process may have written its last superblock, but not flushed it
+      }
+      var pool = register(opened, ThinPool.open(metadata, data, effective, clock));
       if (!pool.options().readOnly()) {
         tryAllocate(metadata);
       }
@@ -264,6 +268,7 @@ public final class ThinVolumeManager implements Closeable {
     try (var _ = registry.lock();
         metadataFile;
         dataFile;
+        log;
         var _ = damage.errors();
         catalog;
         registry) {
@@ -305,6 +310,18 @@ public final class ThinVolumeManager implements Closeable {
   /// Returns the holders of the volumes.
   public VolumeHolderTable holders() {
     return holders;
+  }
+
+  /// Opens a volume for a client that [reconnects][ThinDevice#surviveRestarts] after a crash.
+  ///
+  /// @throws StorageException.NotFound if it does not exist
+  public ThinDevice openReconnecting(ThinDeviceId id) throws IOException {
+    if (!get(id).isSnapshot()) {
+      log.start();
+    }
+    var device = open(id);
+    device.surviveRestarts();
+    return device;
   }
 
   /// Returns the pool's uuid, which survives renaming and moving its files.

@@ -129,7 +129,7 @@ public final class HolderConnection implements BlockDevice {
 
   @Override
   public boolean isRemote() {
-    return device.isRemote();
+    return isSynchronous || device.isRemote();
   }
 
   @Override

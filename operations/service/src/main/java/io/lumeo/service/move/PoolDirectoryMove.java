@@ -203,6 +203,7 @@ public final class PoolDirectoryMove implements Closeable {
             pool.data(),
             pool.catalog(),
             pool.errorLog(),
+            pool.mappingLog(),
             directory.resolve(PoolMoveRecord.FILE),
             directory.resolve(LOST_AND_FOUND));
     var files = new ArrayList<Path>();

@@ -1,0 +1,151 @@
+package io.lumeo.thin.volume;
+
+import io.lumeo.block.holder.VolumeHolder;
+import io.lumeo.block.holder.VolumeHolders;
+import io.lumeo.thin.MappingLogReplayer;
+import io.lumeo.thin.MappingLogStore;
+import io.lumeo.thin.PoolOptions;
+import io.lumeo.thin.ThinDeviceId;
+import io.lumeo.thin.disk.PoolDisk;
+import java.io.Closeable;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// Starts a pool's mapping log for its first reconnecting writer, and handles the log of a killed
+/// process. Thread-safe.
+///
+/// **Rule:** a log stays pending until it is replayed, or the clients that rely on it are detached.
+final class MappingLogManager implements Closeable {
+  private static final System.Logger LOG = System.getLogger(MappingLogManager.class.getName());
+
+  private final ThinVolumeManager volumes;
+
+  // Guarded by the registry's lock.
+  private @Nullable MappingLogFile started;
+  private boolean isWanted;
+  private boolean isSuspended;
+  private String lastFailure = "";
+
+  MappingLogManager(ThinVolumeManager volumes) {
+    this.volumes = volumes;
+  }
+
+  /// Replays or rejects a pending log before its pool is opened. A read-only pool leaves it to a
+  /// later process, and serves none of its clients.
+  static void recover(
+      PoolFiles files, PoolDisk metadata, PoolDisk data, VolumeCatalog catalog, PoolOptions options)
+      throws IOException {
+    if (!MappingLogFile.isPending(files)) {
+      return;
+    }
+    if (options.readOnly()) {
+      withoutClients(catalog).forEach(catalog::setHoldersInMemory);
+      return;
+    }
+    try (var log = MappingLogFile.open(files, metadata, data)) {
+      try {
+        catalog.removeShutdownRecord();
+        long changes = new MappingLogReplayer(log, metadata, data, options).replay();
+        LOG.log(Level.DEBUG, "replayed {0} changes from {1}", changes, files.mappingLog());
+      } catch (IOException e) {
+        var changed = withoutClients(catalog);
+        LOG.log(
+            changed.isEmpty() ? Level.DEBUG : Level.WARNING,
+            "cannot replay {0}: {1}. Unflushed writes may be lost, so the mounts and guests of this host get errors; mount or start them again",
+            files.mappingLog(),
+            e.getMessage());
+        for (var entry : changed.entrySet()) {
+          catalog.setHolders(entry.getKey(), entry.getValue());
+        }
+      }
+      MappingLogReplayer.dismiss(log.file());
+    }
+  }
+
+  /// Starts the log if it can. Otherwise the pool commits each new mapping, until the next call.
+  void start() throws IOException {
+    try (var _ = volumes.registry.lock()) {
+      isWanted = true;
+      if (started == null && !isSuspended && volumes.registry.isIntact()) {
+        started = tryStart();
+      }
+    }
+  }
+
+  /// Stops the log before the pool changes its directory.
+  void suspend() {
+    try (var _ = volumes.registry.lock()) {
+      isSuspended = true;
+      try (var log = started) {
+        started = null;
+        if (log != null) {
+          volumes.pool.stopLog();
+        }
+      } catch (IOException e) {
+        LOG.log(
+            Level.WARNING,
+            "detaching the mounts and guests of this host, which may have lost unflushed writes: {0}",
+            e.getMessage());
+        withoutClients(volumes.catalog).forEach(volumes.catalog::setHoldersInMemory);
+      }
+    }
+  }
+
+  void resume() throws IOException {
+    try (var _ = volumes.registry.lock()) {
+      isSuspended = false;
+      if (isWanted) {
+        start();
+      }
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    isSuspended = true;
+    if (started != null) {
+      started.close();
+    }
+  }
+
+  private @Nullable MappingLogFile tryStart() throws IOException {
+    MappingLogFile log = null;
+    try {
+      log = MappingLogFile.open(volumes.files, volumes.metadataFile, volumes.dataFile);
+      log.file().extend(MappingLogStore.DEFAULT_BYTES);
+      volumes.pool.startLog(log);
+      return log;
+    } catch (IOException e) {
+      try (var _ = log) {
+        LOG.log(
+            e.toString().equals(lastFailure) ? Level.DEBUG : Level.WARNING,
+            "first writes will be slow, because the mapping log cannot be started: {0}",
+            e.getMessage());
+        lastFailure = e.toString();
+        return null;
+      }
+    }
+  }
+
+  /// The records that change if the log's clients are detached. Remote ones do not rely on it,
+  /// because each of their writes is durable.
+  private static Map<ThinDeviceId, VolumeHolders> withoutClients(VolumeCatalog catalog) {
+    var changed = new HashMap<ThinDeviceId, VolumeHolders>();
+    catalog
+        .holders()
+        .forEach((id, stored) -> {
+          var living = VolumeHolderTable.living(stored);
+          var rest =
+              living.detach(it ->
+                  it.mayWrite()
+                      && (it.lifetime() != null || it.client().equals(VolumeHolder.LOCAL)));
+          if (!rest.equals(living)) {
+            changed.put(id, rest);
+          }
+        });
+    return changed;
+  }
+}
