@@ -88,7 +88,7 @@ public record Attachment(
   }
 
   /// Whether the volume is its own device, without a [VolumeProxy].
-  public boolean isDirect() {
+  public boolean isOwnDevice() {
     return source.isDevice() && !hasOverlay() && !decrypts();
   }
 

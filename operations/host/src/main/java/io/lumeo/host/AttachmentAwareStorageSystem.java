@@ -145,7 +145,9 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
     }
     var fileSystem = status.fileSystem();
     if (fileSystem == null) {
-      return status.attachment().isDirect() ? volume : JsonRecordMapper.with(volume, "open", true);
+      return status.attachment().isOwnDevice()
+          ? volume
+          : JsonRecordMapper.with(volume, "open", true);
     }
     var uuid = volume.fileSystem() == null ? null : volume.fileSystem().uuid();
     if (uuid != null) {
@@ -250,7 +252,7 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
   /// A logical volume is a device of the kernel, so LVM protects, freezes and grows it itself.
   private Collection<AttachmentStatus> proxied(Predicate<String> uuids)
       throws StorageSystemException {
-    return attached(it -> uuids.test(it.id()) && !it.isDirect()).values();
+    return attached(it -> uuids.test(it.id()) && !it.isOwnDevice()).values();
   }
 
   private Map<String, AttachmentStatus> attached(Predicate<Attachment> selected)

@@ -12,6 +12,8 @@ import io.lumeo.filesystem.ExternalToolRunner;
 import io.lumeo.filesystem.FileSystemCommands;
 import io.lumeo.filesystem.FileSystemTools;
 import io.lumeo.filesystem.SysfsBlockDevice;
+import io.lumeo.host.kernel.KernelDevices;
+import io.lumeo.host.kernel.LinuxKernelDevices;
 import io.lumeo.nbd.NbdControlRequest;
 import java.io.Closeable;
 import java.io.IOException;
@@ -185,7 +187,7 @@ public final class DeviceAttacher {
   /// Whether the daemon in the caller's namespaces is responsible for it.
   boolean isSupervisedHere(Attachment attachment) {
     try {
-      return !attachment.isDirect()
+      return !attachment.isOwnDevice()
           && Files.readString(directory(attachment.id()).resolve(NAMESPACE))
               .equals(services.namespace());
     } catch (IOException e) {
@@ -248,7 +250,7 @@ public final class DeviceAttacher {
 
   boolean hasLostProxy(Attachment attachment) throws IOException {
     var directory = directory(attachment.id());
-    return !attachment.isDirect()
+    return !attachment.isOwnDevice()
         && (Files.exists(directory.resolve(RESUMING)) || !proxy(directory).isRunning());
   }
 
@@ -346,18 +348,18 @@ public final class DeviceAttacher {
   /// The key file and the header of an attachment that decrypts.
   ///
   /// @throws IOException if it has not been unlocked
-  public ProxyEncryption.Unlocked unlocked(Attachment attachment) throws IOException {
+  public AttachmentEncryption.Unlocked unlocked(Attachment attachment) throws IOException {
     return encryption(attachment).unlocked();
   }
 
-  public ProxyEncryption encryption(Attachment attachment) {
-    return new ProxyEncryption(new QemuProxy(directory(attachment.id()), TOOLS), attachment);
+  public AttachmentEncryption encryption(Attachment attachment) {
+    return new AttachmentEncryption(new QemuProxy(directory(attachment.id()), TOOLS), attachment);
   }
 
   /// Works on the LUKS header of a volume, through the proxy that decrypts it or a temporary one.
   ///
   /// @throws IOException if the volume cannot be opened, or the function fails
-  public <T> T withHeader(Attachment wanted, ProxyEncryption.HeaderFunction<T> function)
+  public <T> T withHeader(Attachment wanted, AttachmentEncryption.HeaderFunction<T> function)
       throws IOException {
     var directory = directory(wanted.id());
     try (var _ = lock(directory)) {
@@ -400,7 +402,7 @@ public final class DeviceAttacher {
   void detachWhenUnused(Attachment attachment, Path device) throws IOException {
     var directory = directory(attachment.id());
     try (var _ = lock(directory)) {
-      if (!attachment.isDirect()) {
+      if (!attachment.isOwnDevice()) {
         kernel.removeOnClose(device, directory.toString());
         mark(directory, RELEASING);
       }
@@ -414,7 +416,7 @@ public final class DeviceAttacher {
       throw new StorageException.Busy(
           "%s is still mounted or in use; stop the programs that use it".formatted(device));
     }
-    if (device != null && !record(directory).isDirect() && !release(directory, device)) {
+    if (device != null && !record(directory).isOwnDevice() && !release(directory, device)) {
       mark(directory, RELEASING);
       throw new StorageException.Busy(
           "%s is still open, and is detached when the last program closes it".formatted(device));
@@ -566,7 +568,7 @@ public final class DeviceAttacher {
               .formatted(source.address()));
     }
     save(directory, attachment);
-    if (attachment.isDirect()) {
+    if (attachment.isOwnDevice()) {
       return Path.of(source.address()).toRealPath();
     }
     services.registerForShutdown(attachment);
@@ -648,7 +650,7 @@ public final class DeviceAttacher {
 
   private Optional<Path> deviceOf(Attachment attachment, Map<String, Path> devices)
       throws IOException {
-    if (attachment.isDirect()) {
+    if (attachment.isOwnDevice()) {
       return attachment.source().device();
     }
     var directory = directory(attachment.id());

@@ -129,7 +129,7 @@ public final class HostDaemon {
         AttachmentHelperServer.start(
             files.socket(),
             controller,
-            it -> it.isDirect() || devices.isSupervisedHere(it),
+            it -> it.isOwnDevice() || devices.isSupervisedHere(it),
             administrators)) {
       int idleTicks = 0;
       do {

@@ -9,6 +9,7 @@ import io.lumeo.filesystem.FrozenFileSystem;
 import io.lumeo.filesystem.MountEntry;
 import io.lumeo.filesystem.MountTable;
 import io.lumeo.filesystem.SysfsBlockDevice;
+import io.lumeo.host.kernel.KernelDevices;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.SpaceUsage;
 import java.io.Closeable;

@@ -48,7 +48,7 @@ record QemuProxy(Path directory, ExternalToolRunner tools) implements VolumeProx
     start(attachment, nbdServer(), Map.of("type", "nbd", "name", ""));
   }
 
-  /// Starts the daemon only for [ProxyEncryption#withHeader].
+  /// Starts the daemon only for [AttachmentEncryption#withHeader].
   void startWithoutExport(VolumeSource source) throws IOException {
     launch(source, nbdServer());
   }
@@ -58,7 +58,7 @@ record QemuProxy(Path directory, ExternalToolRunner tools) implements VolumeProx
   }
 
   private static String exportedNode(Attachment attachment) {
-    return attachment.decrypts() ? ProxyEncryption.PLAINTEXT_NODE : VOLUME_NODE;
+    return attachment.decrypts() ? AttachmentEncryption.PLAINTEXT_NODE : VOLUME_NODE;
   }
 
   @Override
@@ -147,7 +147,7 @@ record QemuProxy(Path directory, ExternalToolRunner tools) implements VolumeProx
       }
       if (attachment.decrypts()) {
         // Above the overlay, which therefore holds only ciphertext.
-        new ProxyEncryption(this, attachment).unlock(VOLUME_NODE);
+        new AttachmentEncryption(this, attachment).unlock(VOLUME_NODE);
       }
       try (var monitor = QemuMonitor.connect(monitor())) {
         monitor.execute("block-export-add", export);

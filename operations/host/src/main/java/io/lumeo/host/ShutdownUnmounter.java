@@ -114,13 +114,13 @@ public final class ShutdownUnmounter {
       return false;
     }
     DEVICES
-        .list(it -> !it.isDirect())
+        .list(it -> !it.isOwnDevice())
         .forEach((attachment, device) ->
             Thread.ofPlatform().daemon().start(() -> abortIfStalled(attachment, device, warnings)));
     abortUnserved(warnings);
     awaitUsers();
     var innermostFirst =
-        LocalAttachmentController.SYSTEM.list(it -> !it.isDirect()).stream()
+        LocalAttachmentController.SYSTEM.list(it -> !it.isOwnDevice()).stream()
             .sorted(Comparator.comparingInt(ShutdownUnmounter::depth).reversed());
     for (var status : innermostFirst.toList()) {
       try {
@@ -147,7 +147,7 @@ public final class ShutdownUnmounter {
   /// No local server can start any more, so its users would wait in vain.
   private static void abortUnserved(Consumer<String> warnings) throws IOException {
 
-    for (var attachment : DEVICES.list(it -> !it.isDirect()).keySet()) {
+    for (var attachment : DEVICES.list(it -> !it.isOwnDevice()).keySet()) {
       DEVICES.tryToRecover(attachment);
       if (attachment.isRemote() && !DEVICES.hasLostProxy(attachment)) {
         continue; // its server may return; see abortIfStalled

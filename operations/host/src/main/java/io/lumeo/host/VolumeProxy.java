@@ -6,8 +6,6 @@ import java.nio.file.Path;
 /// The process of one attachment that presents a volume to the kernel. It caches nothing, resends
 /// requests when the volume's server restarts, and outlives the process that started it.
 interface VolumeProxy {
-  /// How long requests wait for a server before they fail.
-  int RECONNECT_SECONDS = 600;
 
   /// The attachment's directory, which is private to root.
   Path directory();

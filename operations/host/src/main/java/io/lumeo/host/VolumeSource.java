@@ -9,6 +9,7 @@ import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.UnixSockets;
 import io.lumeo.common.json.Json;
 import io.lumeo.filesystem.SysfsBlockDevice;
+import io.lumeo.host.kernel.KernelDevices;
 import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.NbdControlRequest.Operation;
 import io.lumeo.nbd.NbdExportName;
@@ -350,7 +351,7 @@ public record VolumeSource(
         "export",
         name,
         "reconnect-delay",
-        VolumeProxy.RECONNECT_SECONDS);
+        KernelDevices.RECONNECT_SECONDS);
   }
 
   /// The name with which 0.2.0 has attached it.

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.HolderRequest;
 import io.lumeo.block.holder.HolderRequest.RequestState;
+import io.lumeo.host.kernel.KernelDevices;
 import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.NbdControlRequest.Operation;
 import java.io.Closeable;

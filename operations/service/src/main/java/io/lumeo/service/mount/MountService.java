@@ -347,7 +347,7 @@ public record MountService(
       Attachment wanted, Predicate<AttachmentStatus> isReusable) throws IOException {
     var status = LocalAttachmentController.SYSTEM.find(wanted.id()).orElse(null);
     // The record of a logical volume outlives a plain `umount`, and holds nothing.
-    if (status == null || (status.attachment().isDirect() && status.fileSystem() == null)) {
+    if (status == null || (status.attachment().isOwnDevice() && status.fileSystem() == null)) {
       return false;
     }
     var found = status.attachment();

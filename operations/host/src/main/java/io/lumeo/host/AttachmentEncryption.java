@@ -25,7 +25,7 @@ import java.util.Optional;
 
 /// The LUKS layer of a running [QemuProxy]. QEMU reads the key files. Callers hold the attachment's
 /// lock. See `docs/design/encryption.md`.
-public final class ProxyEncryption {
+public final class AttachmentEncryption {
   /// The node that shows the decrypted volume.
   static final String PLAINTEXT_NODE = "plaintext";
 
@@ -47,7 +47,7 @@ public final class ProxyEncryption {
   private final QemuProxy proxy;
   private final Attachment attachment;
 
-  ProxyEncryption(QemuProxy proxy, Attachment attachment) {
+  AttachmentEncryption(QemuProxy proxy, Attachment attachment) {
     this.proxy = proxy;
     this.attachment = attachment;
   }

@@ -1,4 +1,4 @@
-package io.lumeo.host;
+package io.lumeo.host.kernel;
 
 import java.io.Closeable;
 import java.io.IOException;
@@ -6,7 +6,10 @@ import java.nio.file.Path;
 import java.util.Map;
 
 /// The kernel's NBD and loop devices. Thread-safe.
-interface KernelDevices {
+public interface KernelDevices {
+  /// How long requests wait for a server before they fail.
+  int RECONNECT_SECONDS = 600;
+
   static boolean isLoop(Path device) {
     return device.toString().startsWith("/dev/loop");
   }

@@ -1,4 +1,4 @@
-package io.lumeo.host;
+package io.lumeo.host.kernel;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.linux.Errno;
@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /// The [KernelDevices] of this host, through sysfs, netlink and `losetup`.
-record LinuxKernelDevices(ExternalToolRunner tools) implements KernelDevices {
+public record LinuxKernelDevices(ExternalToolRunner tools) implements KernelDevices {
   private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(15);
 
   @Override

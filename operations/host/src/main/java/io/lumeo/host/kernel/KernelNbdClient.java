@@ -1,4 +1,4 @@
-package io.lumeo.host;
+package io.lumeo.host.kernel;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -100,7 +100,7 @@ final class KernelNbdClient {
               number(ATTR_BLOCK_SIZE_BYTES, UnitFormat.SECTOR_BYTES),
               // With a timeout, the kernel would fail requests that wait for a restarting server.
               number(ATTR_TIMEOUT, 0),
-              number(ATTR_DEAD_CONN_TIMEOUT, VolumeProxy.RECONNECT_SECONDS),
+              number(ATTR_DEAD_CONN_TIMEOUT, KernelDevices.RECONNECT_SECONDS),
               text(ATTR_BACKEND_IDENTIFIER, name),
               sockets(connection));
       return Path.of("/dev/nbd" + seek(reply, ATTR_INDEX).getInt());
