@@ -12,5 +12,6 @@ module io.lumeo.block {
   exports io.lumeo.block.linux to
       io.lumeo.cluster.erasure,
       io.lumeo.fuse,
-      io.lumeo.host;
+      io.lumeo.host,
+      io.lumeo.nbd;
 }

@@ -22,7 +22,9 @@ import java.util.stream.Stream;
 public record Cryptsetup(CommandRunner commands, String device, String name) {
   public static final String PROGRAM = "cryptsetup";
 
-  private static final int WRONG_KEY = 2;
+  /// Its exit code if a key does not open the device.
+  public static final int WRONG_KEY = 2;
+
   private static final Duration TIMEOUT = Duration.ofMinutes(10);
   private static final Pattern SLOT = Pattern.compile("Key slot (\\d+) unlocked");
 

@@ -105,6 +105,11 @@ public final class ExternalToolRunner {
     }
   }
 
+  /// Whether a program is in the path or in a system directory.
+  public boolean canRun(String program) {
+    return isInstalled(withSystemPath(List.of(program)).getFirst());
+  }
+
   private static StorageException notInstalled(String debianPackage, String program) {
     return new StorageException.Unsupported(
         "cannot run %s; install the package %s".formatted(program, debianPackage));

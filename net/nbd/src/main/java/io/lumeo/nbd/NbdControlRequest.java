@@ -27,6 +27,9 @@ public record NbdControlRequest(Operation operation, String export, @Nullable Vo
     TAKE_OVER,
     /// Removes the holder, if it is recorded.
     RELEASE,
+    /// Closes the connections of the holder, so that it makes new ones. The kernel cannot close one
+    /// and keep its device.
+    DISCONNECT,
     /// Fails as for an unknown volume unless the holder is recorded.
     CHECK,
     /// As [#CHECK], and confirms a request to freeze, if there is one.

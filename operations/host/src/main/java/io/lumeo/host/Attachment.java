@@ -126,6 +126,12 @@ public record Attachment(
     return source.remote() != null;
   }
 
+  /// The user who must be serving its socket; null for any. Root may let any user serve its
+  /// directory.
+  @Nullable String serverUser() {
+    return "root".equals(owner) ? null : owner;
+  }
+
   /// Whether it was attached from this directory.
   public boolean isFrom(Path other) {
     try {

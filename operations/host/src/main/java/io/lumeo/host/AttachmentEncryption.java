@@ -1,5 +1,6 @@
 package io.lumeo.host;
 
+import io.lumeo.block.ReadOnlyDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.json.Json;
@@ -9,6 +10,7 @@ import io.lumeo.filesystem.LuksHeader;
 import io.lumeo.filesystem.LuksHeaderEditor;
 import io.lumeo.filesystem.LuksKeyFile;
 import io.lumeo.filesystem.LuksKeyRegistry;
+import io.lumeo.host.kernel.ServerCalls;
 import io.lumeo.nbd.client.NbdClient;
 import java.io.Closeable;
 import java.io.IOException;
@@ -23,8 +25,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 
-/// The LUKS layer of a running [QemuProxy]. QEMU reads the key files. Callers hold the attachment's
-/// lock. See `docs/design/encryption.md`.
+/// The LUKS header and the key of an attachment. dm-crypt decrypts where it can, and otherwise the
+/// [QemuProxy]. They read the key files. Callers hold the attachment's lock. See
+/// `docs/design/encryption.md`.
 public final class AttachmentEncryption {
   /// The node that shows the decrypted volume.
   static final String PLAINTEXT_NODE = "plaintext";
@@ -44,6 +47,12 @@ public final class AttachmentEncryption {
     T apply(LuksHeaderEditor editor) throws IOException;
   }
 
+  /// The layer that decrypts.
+  interface KeyConsumer {
+    /// @throws StorageException.Denied if the key is wrong
+    void open(String keyFile) throws IOException;
+  }
+
   private final QemuProxy proxy;
   private final Attachment attachment;
 
@@ -52,12 +61,24 @@ public final class AttachmentEncryption {
     this.attachment = attachment;
   }
 
-  /// Adds [#PLAINTEXT_NODE] above a node. A volume without a key gets the given one.
-  void unlock(String node) throws IOException {
+  /// Adds [#PLAINTEXT_NODE] above a node.
+  void unlockInProxy(String node) throws IOException {
     if (Files.exists(keyCopy())) {
       addPlaintextNode(node, keyCopy().toString());
       return;
     }
+    unlock(keyFile -> {
+      try {
+        addPlaintextNode(node, keyFile);
+      } catch (StorageException.Failed rejected) {
+        throw new StorageException.Denied(
+            String.valueOf(rejected.getMessage()).replaceFirst("^[^:]*: ", ""));
+      }
+    });
+  }
+
+  /// Tries the known keys. A volume without a key gets the given one.
+  void unlock(KeyConsumer layer) throws IOException {
     var decryption = Objects.requireNonNull(attachment.decryption());
     var given = Optional.ofNullable(decryption.keyFile()).map(Path::of);
     var header = withHeader(editor -> initialize(editor, given));
@@ -69,15 +90,14 @@ public final class AttachmentEncryption {
         given.isPresent() ? List.of(given.get()) : LuksKeyRegistry.SYSTEM.find(header)) {
       try (var key = LuksKeyFile.open(path)) {
         try {
-          addPlaintextNode(node, key.argument());
-        } catch (StorageException.Failed rejected) {
+          layer.open(key.argument());
+        } catch (StorageException.Denied rejected) {
           problem =
               "the key in %s does not open '%s' (%s); check the file: a snapshot, backup or rollback needs the key that its volume had at the time"
                   .formatted(
                       decryption.isKeyTemporary() ? "the secret" : path,
                       attachment.displayName(),
-                      HumanFormat.sanitize(
-                          String.valueOf(rejected.getMessage()).replaceFirst("^[^:]*: ", "")));
+                      HumanFormat.sanitize(String.valueOf(rejected.getMessage())));
           continue;
         }
         if (!decryption.isKeyTemporary()) {
@@ -98,7 +118,7 @@ public final class AttachmentEncryption {
     var temporary = proxy.directory().resolve("unlocking");
     Files.write(temporary, Json.write(new Unlocked(key.name().toString(), header.sizeBytes())));
     Files.move(temporary, stateFile(), StandardCopyOption.ATOMIC_MOVE);
-    if (!proxy.isFuse()) {
+    if (!proxy.isFuse() && proxy.decrypts(attachment)) {
       Files.copy(Path.of(key.argument()), temporary);
       Files.move(temporary, keyCopy(), StandardCopyOption.ATOMIC_MOVE);
     }
@@ -109,9 +129,22 @@ public final class AttachmentEncryption {
         Json.read(Files.readAllBytes(stateFile())), Unlocked.class);
   }
 
-  /// Reaches the ciphertext through a second connection of the proxy, which has the address, the
-  /// credentials and the right to write.
+  /// Reaches the ciphertext through a second connection.
   <T> T withHeader(HeaderFunction<T> function) throws IOException {
+    var export = attachment.source().localExport(attachment.serverUser(), true).orElse(null);
+    if (export == null) {
+      return withHeaderThroughProxy(function);
+    }
+    try (var client = ServerCalls.withTimeout(export::connect)) {
+      var name = attachment.displayName();
+      return function.apply(
+          new LuksHeaderEditor(
+              attachment.source().readOnly() ? new ReadOnlyDevice(client, name) : client, name));
+    }
+  }
+
+  /// The proxy has the address, the credentials and the right to write.
+  private <T> T withHeaderThroughProxy(HeaderFunction<T> function) throws IOException {
     try (var monitor = QemuMonitor.connect(proxy.monitor());
         Closeable _ = () -> disconnect(monitor)) {
       disconnect(monitor); // after a command that was killed

@@ -2,6 +2,7 @@ package io.lumeo.host;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.RetryWindow;
+import io.lumeo.host.kernel.KernelDevices;
 import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.NbdControlRequest.Operation;
 import java.io.Closeable;
@@ -18,13 +19,15 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 
 /// The periodic checks of the [HostDaemon]. They work from the records and the kernel's state, so a
 /// new supervisor continues where a killed one has stopped.
 ///
 /// Each check of each attachment is a task of its own, because any server may hang. Only one thread
 /// may call [#tick].
-final class AttachmentSupervisor {
+final class AttachmentSupervisor implements Closeable {
   /// The time between two calls of [#tick].
   static final Duration INTERVAL = Duration.ofSeconds(1);
 
@@ -44,6 +47,10 @@ final class AttachmentSupervisor {
   private static final class CheckState {
     final Set<String> running = ConcurrentHashMap.newKeySet();
     final Map<String, String> lastFailures = new ConcurrentHashMap<>();
+
+    /// Whether its connection may be dead. The kernel cannot be asked, and reports that only once.
+    final AtomicBoolean needsConnection = new AtomicBoolean(true);
+
     long ticks;
     volatile long grownToBytes;
   }
@@ -53,6 +60,7 @@ final class AttachmentSupervisor {
   private final Executor executor;
   private final Map<Attachment, CheckState> states = new HashMap<>();
   private final Map<Attachment, CheckState> unreleasedStates = new HashMap<>();
+  private KernelDevices.@Nullable LinkMonitor links;
 
   AttachmentSupervisor(DeviceAttacher devices, AttachmentController controller, Executor executor) {
     this.devices = devices;
@@ -65,10 +73,10 @@ final class AttachmentSupervisor {
 
     track(states, devices.records(devices::isSupervisedHere));
     track(unreleasedStates, devices.unreleased());
-    var attached = devices.devicesOf(states.keySet());
+    var byBackend = states.isEmpty() ? Map.<String, Path>of() : devices.kernel.byBackend();
     var directories = new HashSet<Optional<String>>();
     states.forEach((attachment, state) -> {
-      var device = attached.get(attachment);
+      var device = devices.stack(attachment).top(byBackend).orElse(null);
       if (device == null) {
         start(attachment, state, 1, "remove", () -> devices.removeIfIncomplete(attachment.id()));
       } else if (!devices.isAborted(attachment)) {
@@ -93,7 +101,56 @@ final class AttachmentSupervisor {
             state.ticks < RELEASE_TICKS
                 ? () -> devices.releaseAtServer(attachment)
                 : () -> devices.forgetUnreleased(attachment)));
+    checkLinks(byBackend);
     return !states.isEmpty() || !unreleasedStates.isEmpty();
+  }
+
+  @Override
+  public void close() throws IOException {
+    try (var _ = links) {
+      links = null;
+    }
+  }
+
+  /// Reconnects the direct attachments that have lost their servers.
+  private void checkLinks(Map<String, Path> byBackend) throws IOException {
+    var direct =
+        states.keySet().stream()
+            .map(devices::stack)
+            .filter(it -> it.has(DeviceStack.Flag.DIRECT))
+            .toList();
+    if (direct.isEmpty()) {
+      close(); // the subscription would not survive a reload of the module
+      return;
+    }
+    if (links == null) {
+      links = devices.kernel.monitorLinks();
+    }
+    var isDead = links.poll();
+    for (var stack : direct) {
+      var state = Objects.requireNonNull(states.get(stack.attachment()));
+      var transport = stack.transport(byBackend);
+      if (transport.filter(isDead).isPresent()) {
+        state.needsConnection.set(true);
+      }
+      if (transport.isPresent() && state.needsConnection.get()) {
+        start(stack.attachment(), state, 1, "reconnect", () -> reconnect(stack, state));
+      }
+    }
+  }
+
+  private void reconnect(DeviceStack stack, CheckState state) throws IOException {
+    state.needsConnection.set(false); // first, so that a report about the new connection counts
+    try {
+      stack.reconnect();
+    } catch (IOException | RuntimeException e) {
+      state.needsConnection.set(true);
+      // Its volume was deleted after a forced detach, and the kernel would wait ten minutes.
+      if (e instanceof StorageException.NotFound && devices.isDetached(stack.attachment())) {
+        devices.abortIfCurrent(stack.attachment());
+      }
+      throw e;
+    }
   }
 
   private static void track(Map<Attachment, CheckState> known, List<Attachment> current) {

@@ -9,7 +9,6 @@ import io.lumeo.common.UnixSockets;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.filesystem.ExternalToolRunner;
-import io.lumeo.filesystem.FileSystemCommands;
 import io.lumeo.filesystem.FileSystemTools;
 import io.lumeo.filesystem.SysfsBlockDevice;
 import io.lumeo.host.kernel.KernelDevices;
@@ -34,12 +33,10 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /// Attaches volumes to this host as block devices. See `docs/design/attachments.md`.
 ///
-/// A logical volume is its own device. Any other volume gets a [VolumeProxy], with a kernel NBD
-/// device in front of it if the kernel has them, and otherwise a FUSE file and a loop device.
+/// A logical volume is its own device. Any other volume gets a [DeviceStack].
 ///
 /// It keeps no state in memory: devices are found in sysfs by the attachment's directory. Every
 /// method can be repeated after a crash. Changes to one attachment are serialized, also between
@@ -64,15 +61,6 @@ public final class DeviceAttacher {
 
   /// The suffix of the record of a remote attachment that has ended, until its server knows that.
   private static final String UNRELEASED = ".unreleased";
-
-  /// A file that exists once the kernel has been told to remove the device at its last close.
-  private static final String RELEASING = "watched";
-
-  /// A file that exists once the I/O of the device has been failed on purpose.
-  private static final String ABORTED = "aborted";
-
-  /// A file that exists from the restart of a proxy until its device is connected to it.
-  private static final String RESUMING = "resuming";
 
   /// A file with the [HostServices#namespace] of the process that attached it, unless that was
   /// 0.2.0. A running 0.2.0 would reject another field in the record.
@@ -116,7 +104,7 @@ public final class DeviceAttacher {
     var directory = directory(wanted.id());
     try (var _ = lock(directory)) {
       var device = deviceOf(directory);
-      if (device.isPresent() && resume(directory, device.get())) {
+      if (device.isPresent() && stack(record(directory)).resume()) {
         var attached = record(directory).source();
         if (isDetached(record(directory))) {
           throw new StorageException.Busy(
@@ -161,7 +149,7 @@ public final class DeviceAttacher {
   }
 
   /// Omits the attachments without a device.
-  Map<Attachment, Path> devicesOf(Collection<Attachment> records) throws IOException {
+  private Map<Attachment, Path> devicesOf(Collection<Attachment> records) throws IOException {
     var devices = records.isEmpty() ? Map.<String, Path>of() : kernel.byBackend();
     var attached = new LinkedHashMap<Attachment, Path>();
     for (var attachment : records) {
@@ -219,6 +207,9 @@ public final class DeviceAttacher {
     if (hasLostProxy(attachment)) {
       return Optional.of(PROXY_EXITED);
     }
+    if (isAborted(attachment)) {
+      return Optional.of("it was disconnected from its server");
+    }
     // The proxy's connection may work although a new one fails, as during a DNS outage.
     var problem = attachment.source().serverProblem();
     return problem.isPresent() && attachment.isRemote() && completesRead(attachment)
@@ -240,7 +231,7 @@ public final class DeviceAttacher {
 
   /// Whether [#abort(String)] has failed its I/O.
   boolean isAborted(Attachment attachment) {
-    return Files.exists(directory(attachment.id()).resolve(ABORTED));
+    return stack(attachment).has(DeviceStack.Flag.ABORTED);
   }
 
   private boolean completesRead(Attachment attachment) throws IOException {
@@ -249,9 +240,11 @@ public final class DeviceAttacher {
   }
 
   boolean hasLostProxy(Attachment attachment) throws IOException {
-    var directory = directory(attachment.id());
-    return !attachment.isOwnDevice()
-        && (Files.exists(directory.resolve(RESUMING)) || !proxy(directory).isRunning());
+    return stack(attachment).hasLostProxy();
+  }
+
+  DeviceStack stack(Attachment attachment) {
+    return new DeviceStack(this, directory(attachment.id()), attachment);
   }
 
   /// The lock file of [FrozenFileSystem].
@@ -303,11 +296,9 @@ public final class DeviceAttacher {
                     "address",
                     address.replace("?socket=" + old, "?socket=" + socket))));
     try (var _ = lock(directory)) {
-      if (socket != null
-          && !socket.equals(old)
-          && UnixSockets.isListening(socket)
-          && proxy(directory).isRunning()) {
-        if (!Files.getOwner(socket).equals(Files.getOwner(target))) {
+      boolean isServed = socket != null && !socket.equals(old) && UnixSockets.isListening(socket);
+      if (isServed && proxy(directory).isRunning()) {
+        if (!Files.getOwner(Objects.requireNonNull(socket)).equals(Files.getOwner(target))) {
           throw new StorageException.Denied(
               "%s does not belong to the pool's owner; check who serves it".formatted(socket));
         }
@@ -315,6 +306,10 @@ public final class DeviceAttacher {
       }
       if (Files.exists(recordFile(directory))) {
         writeRecord(directory, moved);
+      }
+      if (isServed && stack(moved).has(DeviceStack.Flag.DIRECT)) {
+        var _ = services.request(moved, NbdControlRequest.Operation.DISCONNECT);
+        stack(moved).reconnect();
       }
     }
   }
@@ -328,15 +323,9 @@ public final class DeviceAttacher {
     if (disk.sizeBytes() >= sizeBytes || attachment.hasOverlay()) {
       return;
     }
-    var proxy = proxy(directory);
-    await(() -> attachment.source().hasGrownTo(volumeBytes));
-    if (KernelDevices.isLoop(device)) {
-      proxy.resize(attachment, sizeBytes);
-      await(() -> Files.size(proxy.file()) >= sizeBytes); // FUSE caches the size for a second
-      TOOLS.runChecked("mount", List.of("losetup", "--set-capacity", device.toString()));
-    } else if (KernelDevices.isNbd(device)) {
-      proxy.kill(); // the size of an NBD export is fixed
-      resume(directory, device);
+    if (!attachment.isOwnDevice()) {
+      await(() -> attachment.source().hasGrownTo(volumeBytes));
+      stack(attachment).grow(volumeBytes, sizeBytes);
     }
     if (disk.sizeBytes() < sizeBytes) {
       throw new StorageException.Failed(
@@ -356,7 +345,7 @@ public final class DeviceAttacher {
     return new AttachmentEncryption(new QemuProxy(directory(attachment.id()), TOOLS), attachment);
   }
 
-  /// Works on the LUKS header of a volume, through the proxy that decrypts it or a temporary one.
+  /// Works on the LUKS header of a volume, through its attachment or a temporary one.
   ///
   /// @throws IOException if the volume cannot be opened, or the function fails
   public <T> T withHeader(Attachment wanted, AttachmentEncryption.HeaderFunction<T> function)
@@ -370,7 +359,9 @@ public final class DeviceAttacher {
       try (Closeable _ = () -> remove(directory)) {
         var attachment = wanted.pinned();
         save(directory, attachment);
-        new QemuProxy(directory, TOOLS).startWithoutExport(attachment.source());
+        if (attachment.source().localExport(null, true).isEmpty()) {
+          new QemuProxy(directory, TOOLS).startWithoutExport(attachment.source());
+        }
         return encryption(attachment).withHeader(function);
       }
     }
@@ -403,8 +394,7 @@ public final class DeviceAttacher {
     var directory = directory(attachment.id());
     try (var _ = lock(directory)) {
       if (!attachment.isOwnDevice()) {
-        kernel.removeOnClose(device, directory.toString());
-        mark(directory, RELEASING);
+        stack(attachment).removeOnClose(device);
       }
     }
   }
@@ -416,13 +406,11 @@ public final class DeviceAttacher {
       throw new StorageException.Busy(
           "%s is still mounted or in use; stop the programs that use it".formatted(device));
     }
-    if (device != null && !record(directory).isOwnDevice() && !release(directory, device)) {
-      mark(directory, RELEASING);
-      throw new StorageException.Busy(
-          "%s is still open, and is detached when the last program closes it".formatted(device));
+    var attachment = read(recordFile(directory));
+    if (attachment.isPresent()) {
+      stack(attachment.get()).removeDevices();
     }
     proxy(directory).stop();
-    var attachment = read(recordFile(directory));
     if (attachment.filter(it -> it.source().hasHolder()).isPresent()) {
       releaseOrDefer(directory, attachment.get());
     }
@@ -471,38 +459,15 @@ public final class DeviceAttacher {
     return Path.of(directory(Objects.requireNonNull(attachment.source().claim())) + UNRELEASED);
   }
 
-  /// Removes the device, or returns false if a program keeps it open.
-  private boolean release(Path directory, Path device) throws IOException {
-    try (var _ = kernel.pin(device)) {
-      if (deviceOf(directory).isPresent() && Files.notExists(directory.resolve(RELEASING))) {
-        kernel.removeOnClose(device, directory.toString());
-      }
-    }
-    return await(() -> deviceOf(directory).isEmpty());
-  }
-
-  private static void mark(Path directory, String file) throws IOException {
-    Files.writeString(directory.resolve(file), "");
-  }
-
   /// Fails all pending and future I/O of an attachment, so that it can be unmounted without its
   /// server. Cached writes are lost.
   void abort(String id) throws IOException {
     try (var _ = lock(directory(id))) {
-      abort(directory(id));
+      var attachment = read(recordFile(directory(id)));
+      if (attachment.isPresent()) {
+        stack(attachment.get()).abort();
+      }
     }
-  }
-
-  private void abort(Path directory) throws IOException {
-    var device = deviceOf(directory);
-    if (device.filter(KernelDevices::isNbd).isPresent()) {
-      kernel.disconnect(device.get());
-      mark(directory, RELEASING);
-    }
-    if (device.isPresent()) {
-      mark(directory, ABORTED);
-    }
-    proxy(directory).kill();
   }
 
   /// Like [#abort(String)], but does not touch a later attachment of the same volume.
@@ -510,7 +475,7 @@ public final class DeviceAttacher {
     var directory = directory(attachment.id());
     try (var _ = lock(directory)) {
       if (read(recordFile(directory)).filter(attachment::equals).isPresent()) {
-        abort(directory);
+        stack(attachment).abort();
       }
     }
   }
@@ -522,17 +487,20 @@ public final class DeviceAttacher {
     }
     var directory = directory(attachment.id());
     try (var _ = lock(directory)) {
-      var device = deviceOf(directory);
-      if (device.isPresent() && hasLostProxy(attachment)) {
-        resume(directory, device.get());
+      if (deviceOf(directory).isPresent()) {
+        stack(record(directory)).resume();
       }
     }
   }
 
-  /// As [#recover], for a caller that can go on without the proxy. A failure is logged.
+  /// Does what the daemon would do for waiting I/O, for a caller that can go on without that. A
+  /// failure is logged.
   void tryToRecover(Attachment attachment) {
     try {
       recover(attachment);
+      if (attachment.source().socket().filter(UnixSockets::isListening).isPresent()) {
+        stack(attachment).reconnect();
+      }
     } catch (IOException e) {
       LOG.log(
           Level.WARNING,
@@ -573,17 +541,7 @@ public final class DeviceAttacher {
     }
     services.registerForShutdown(attachment);
     services.startDaemon();
-    boolean hasNbd = kernel.enableNbd();
-    if (hasNbd) {
-      proxy(directory).startNbd(attachment);
-    } else {
-      proxy(directory).startFuse(attachment);
-    }
-    if (attachment.hasOverlay()) {
-      replayJournal(directory, connect(directory, hasNbd, false, false));
-    }
-    return connect(
-        directory, hasNbd, source.readOnly(), attachment.purpose() == Attachment.Purpose.DEVICE);
+    return stack(attachment).create();
   }
 
   /// Records an attachment here and at its server. Sets the modes regardless of the umask: an
@@ -605,42 +563,6 @@ public final class DeviceAttacher {
     Files.move(file, recordFile(directory), StandardCopyOption.ATOMIC_MOVE);
   }
 
-  /// Only this temporary device can write to the overlay. Later writes would be lost unnoticed.
-  private void replayJournal(Path directory, Path device) throws IOException {
-    var type = fileSystems().probe(device).filter(FileSystemCommands::hasJournal);
-    if (type.isPresent()) {
-      fileSystems().replayJournal(device, type.get(), directory);
-    }
-    if (!release(directory, device)) {
-      throw new StorageException.Busy("another program has opened %s; try again".formatted(device));
-    }
-  }
-
-  private Path connect(Path directory, boolean hasNbd, boolean readOnly, boolean withPartitions)
-      throws IOException {
-    var proxy = proxy(directory);
-    return hasNbd
-        ? kernel.createNbd(proxy.socket(), directory.toString(), readOnly)
-        : kernel.createLoop(proxy.file(), readOnly, withPartitions);
-  }
-
-  /// Restarts a dead proxy. Returns false if the device is lost: a FUSE file dies with its daemon.
-  private boolean resume(Path directory, Path device) throws IOException {
-    var attachment = record(directory);
-    var proxy = proxy(directory);
-    if (!KernelDevices.isNbd(device) || isAborted(attachment)) {
-      return !hasLostProxy(attachment);
-    }
-    if (hasLostProxy(attachment)) {
-      mark(directory, RESUMING);
-      proxy.kill(); // an interrupted start may have left one without an export
-      proxy.startNbd(attachment);
-      kernel.reconnect(device, proxy.socket(), directory.toString());
-      Files.delete(directory.resolve(RESUMING));
-    }
-    return true;
-  }
-
   private Optional<Path> deviceOf(Path directory) throws IOException {
     var attachment = read(recordFile(directory));
     return attachment.isPresent()
@@ -650,14 +572,7 @@ public final class DeviceAttacher {
 
   private Optional<Path> deviceOf(Attachment attachment, Map<String, Path> devices)
       throws IOException {
-    if (attachment.isOwnDevice()) {
-      return attachment.source().device();
-    }
-    var directory = directory(attachment.id());
-    return Stream.of(directory, proxy(directory).file())
-        .map(backend -> devices.get(backend.toString()))
-        .filter(Objects::nonNull)
-        .findFirst();
+    return attachment.isOwnDevice() ? attachment.source().device() : stack(attachment).top(devices);
   }
 
   /// The name is hashed, because it may come from a client and a socket's path is limited.
@@ -697,11 +612,11 @@ public final class DeviceAttacher {
     }
   }
 
-  private interface Condition {
+  interface Condition {
     boolean holds() throws IOException;
   }
 
-  private boolean await(Condition condition) throws IOException {
+  boolean await(Condition condition) throws IOException {
     var retries = new RetryWindow(settleTimeout, POLL);
     while (!condition.holds()) {
       if (!retries.awaitNextAttempt()) {

@@ -3,6 +3,7 @@ package io.lumeo.host;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.host.kernel.KernelDevices;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.IoExceptionMapper;
@@ -14,6 +15,7 @@ import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.PlanOutcome;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,10 +45,12 @@ record FileSystemChangeExecutor(
     var inventory = driver.basicInventory();
     var pool = inventory.pool(volume(inventory).pool()).orElseThrow();
     boolean trims = change instanceof Change.Trim;
-    if (trims && status.attachment().decrypts()) {
+    if (trims
+        && status.attachment().decrypts()
+        && !KernelDevices.isMapped(Path.of(status.device()))) {
       // Not an error, so that a policy can trim all volumes.
       var note =
-          "'%s' is not trimmed: QEMU passes no discards through encryption"
+          "'%s' is not trimmed: QEMU decrypts it, and passes no discards; mount it again on a host with dm-crypt"
               .formatted(status.attachment().displayName());
       return new Plan(
           ids.get().text(),

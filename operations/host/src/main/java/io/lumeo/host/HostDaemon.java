@@ -124,13 +124,13 @@ public final class HostDaemon {
     var threads =
         Executors.newCachedThreadPool(
             Thread.ofPlatform().daemon().name("attachment-check").factory());
-    var supervisor = new AttachmentSupervisor(devices, controller, threads);
-    try (var _ =
-        AttachmentHelperServer.start(
-            files.socket(),
-            controller,
-            it -> it.isOwnDevice() || devices.isSupervisedHere(it),
-            administrators)) {
+    try (var supervisor = new AttachmentSupervisor(devices, controller, threads);
+        var _ =
+            AttachmentHelperServer.start(
+                files.socket(),
+                controller,
+                it -> it.isOwnDevice() || devices.isSupervisedHere(it),
+                administrators)) {
       int idleTicks = 0;
       do {
         idleTicks = tick(supervisor) ? 0 : idleTicks + 1;

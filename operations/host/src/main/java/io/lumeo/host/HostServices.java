@@ -23,6 +23,12 @@ interface HostServices {
   NbdControlRequest.ControlReply request(
       Attachment attachment, NbdControlRequest.Operation operation) throws IOException;
 
+  /// Offers the keys of an encrypted attachment to the layer that decrypts it, until one fits.
+  ///
+  /// @throws StorageException.Denied if none does
+  void unlock(Path directory, Attachment attachment, AttachmentEncryption.KeyConsumer layer)
+      throws IOException;
+
   /// Makes sure that a shutdown releases an attachment before it stops its server.
   void registerForShutdown(Attachment attachment) throws IOException;
 

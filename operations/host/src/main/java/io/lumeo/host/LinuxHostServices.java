@@ -28,12 +28,15 @@ final class LinuxHostServices implements HostServices {
     return new QemuProxy(directory, tools);
   }
 
-  /// Root may let any user serve its directory.
   @Override
   public void acquire(Attachment attachment, Path record) throws IOException {
-    attachment
-        .source()
-        .acquire(record, "root".equals(attachment.owner()) ? null : attachment.owner());
+    attachment.source().acquire(record, attachment.serverUser());
+  }
+
+  @Override
+  public void unlock(Path directory, Attachment attachment, AttachmentEncryption.KeyConsumer layer)
+      throws IOException {
+    new AttachmentEncryption(new QemuProxy(directory, tools), attachment).unlock(layer);
   }
 
   @Override

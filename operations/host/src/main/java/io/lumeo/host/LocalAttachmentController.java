@@ -9,7 +9,6 @@ import io.lumeo.filesystem.FrozenFileSystem;
 import io.lumeo.filesystem.MountEntry;
 import io.lumeo.filesystem.MountTable;
 import io.lumeo.filesystem.SysfsBlockDevice;
-import io.lumeo.host.kernel.KernelDevices;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.SpaceUsage;
 import java.io.Closeable;
@@ -73,7 +72,7 @@ public record LocalAttachmentController(DeviceAttacher devices) implements Attac
     if (problem == null && isRoot && devices.hasLostProxy(attachment)) {
       problem = DeviceAttacher.PROXY_EXITED;
       state =
-          KernelDevices.isLoop(device)
+          !devices.stack(attachment).canResume()
               ? FileSystemInfo.MountState.FAILED
               : FileSystemInfo.MountState.WAITING;
     }

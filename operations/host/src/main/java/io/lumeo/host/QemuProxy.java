@@ -57,8 +57,12 @@ record QemuProxy(Path directory, ExternalToolRunner tools) implements VolumeProx
     return List.of("--nbd-server", "addr.type=unix,addr.path=" + socket());
   }
 
-  private static String exportedNode(Attachment attachment) {
-    return attachment.decrypts() ? AttachmentEncryption.PLAINTEXT_NODE : VOLUME_NODE;
+  boolean decrypts(Attachment attachment) {
+    return attachment.decrypts() && !DeviceStack.Flag.DM_CRYPT.isSetIn(directory);
+  }
+
+  private String exportedNode(Attachment attachment) {
+    return decrypts(attachment) ? AttachmentEncryption.PLAINTEXT_NODE : VOLUME_NODE;
   }
 
   @Override
@@ -145,9 +149,9 @@ record QemuProxy(Path directory, ExternalToolRunner tools) implements VolumeProx
             "blockdev-add",
             attachment.hasOverlay() ? overlayNode(monitor) : volumeNode(source, CLIENT_NODE));
       }
-      if (attachment.decrypts()) {
+      if (decrypts(attachment)) {
         // Above the overlay, which therefore holds only ciphertext.
-        new AttachmentEncryption(this, attachment).unlock(VOLUME_NODE);
+        new AttachmentEncryption(this, attachment).unlockInProxy(VOLUME_NODE);
       }
       try (var monitor = QemuMonitor.connect(monitor())) {
         monitor.execute("block-export-add", export);

@@ -6,6 +6,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.host.kernel.ServerCalls;
 import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.NbdExportName;
 import io.lumeo.nbd.client.NbdClient;
@@ -137,7 +138,7 @@ public record RemoteVolume(
                               ? ""
                               : " (--take-over displaces a writer whose machine is down)"));
           case RELEASE -> StorageException.Denied::new;
-          case IDENTIFY, CHECK, FROZEN, THAWED, DECLINE -> StorageException.Failed::new;
+          case IDENTIFY, CHECK, FROZEN, THAWED, DECLINE, DISCONNECT -> StorageException.Failed::new;
         });
   }
 
@@ -179,7 +180,7 @@ public record RemoteVolume(
       throw unreachable("the host name is unknown");
     }
     try {
-      return VolumeSource.withTimeout(() -> call.apply(address, tls));
+      return ServerCalls.withTimeout(() -> call.apply(address, tls));
     } catch (IOException e) {
       throw switch (e) {
         case SSLException failure -> reader.explain(server(), failure);

@@ -10,9 +10,11 @@ import io.lumeo.common.UnixSockets;
 import io.lumeo.common.json.Json;
 import io.lumeo.filesystem.SysfsBlockDevice;
 import io.lumeo.host.kernel.KernelDevices;
+import io.lumeo.host.kernel.ServerCalls;
 import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.NbdControlRequest.Operation;
 import io.lumeo.nbd.NbdExportName;
+import io.lumeo.nbd.client.LocalNbdExport;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.nbd.client.NbdRefusalException;
 import io.lumeo.nbd.server.NbdAllocationContext;
@@ -26,7 +28,6 @@ import java.net.URLEncoder;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -34,11 +35,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -56,8 +52,6 @@ public record VolumeSource(
     @Nullable Long generation,
     @Nullable String claim,
     @Nullable RemoteVolume remote) {
-  /// That of the server's handshake.
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   private static final String TLS_OBJECT = "tls";
   private static final Pattern UNIX = Pattern.compile("nbd\\+unix:///([^?]*)\\?socket=(.+)");
@@ -130,6 +124,25 @@ public record VolumeSource(
     return claim != null && (generation == null || remote != null);
   }
 
+  /// Its export for a client that needs no QEMU, if it is a volume of a local pool or gateway.
+  ///
+  /// @param isCompanion whether the connection's first write must not fence that of the device
+  Optional<LocalNbdExport> localExport(@Nullable String owner, boolean isCompanion) {
+    return socket()
+        .filter(_ -> hasHolder())
+        .map(socket ->
+            new LocalNbdExport(
+                socket,
+                new NbdExportName(
+                        isCompanion,
+                        false,
+                        true,
+                        export().orElseThrow().name(),
+                        Objects.requireNonNull(claim))
+                    .toString(),
+                owner));
+  }
+
   private VolumeHolder holder(@Nullable HolderLifetime lifetime) throws IOException {
     var id = Objects.requireNonNull(claim);
     return LegacyHolderTags.parse(id)
@@ -153,7 +166,7 @@ public record VolumeSource(
     }
     var export = export().orElseThrow(this::unsupported);
     try {
-      return withTimeout(() ->
+      return ServerCalls.withTimeout(() ->
           NbdClient.control(
               export.server(),
               new NbdControlRequest(operation, export.name(), holder),
@@ -166,24 +179,6 @@ public record VolumeSource(
     } catch (IOException e) {
       throw new StorageException.Failed(
           "cannot reach %s: %s; check its server".formatted(address, e.getMessage()));
-    }
-  }
-
-  /// Makes a call to a server that may never answer.
-  static <T> T withTimeout(Callable<T> call) throws IOException {
-    var task = new FutureTask<>(call);
-    Thread.ofPlatform().daemon().start(task);
-    try {
-      return task.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-    } catch (ExecutionException e) {
-      throw e.getCause() instanceof IOException failure ? failure : new IOException(e);
-    } catch (TimeoutException e) {
-      throw new IOException("no answer within %d s".formatted(TIMEOUT.toSeconds()), e);
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted");
-    } finally {
-      task.cancel(true); // closes the socket
     }
   }
 

@@ -32,22 +32,28 @@ class AttachmentSupervisorTest {
   }
 
   /// Commands and the daemon fail or are killed at any step. [SimulatedDevices] checks that no
-  /// device is harmed, and a new daemon must then repair everything.
-  @SeededTest(seeds = 40)
+  /// device is harmed, and the daemon must then repair everything.
+  @SeededTest(seeds = 60)
   void everyDeviceIsServedAndNothingElseRemains(Random random) throws IOException {
     host.hasNbd = random.nextInt(4) > 0;
+    host.isLocal = random.nextBoolean();
+    host.isEncrypted = random.nextInt(3) == 0;
     for (int round = 0; round < 8; round++) {
       for (int step = 0; step < 10; step++) {
-        host.stepsUntilFault = random.nextInt(12);
+        host.stepsUntilFault = random.nextInt(16);
         host.faultKills = random.nextBoolean();
         host.isReachable = random.nextInt(6) > 0;
         act(random, VOLUMES.get(random.nextInt(VOLUMES.size())));
       }
       host.stepsUntilFault = -1;
       host.isReachable = true;
-      restart();
-      supervisor.tick();
+      if (random.nextBoolean()) {
+        restart();
+      }
+      tickFor(Duration.ofSeconds(5));
+      host.sweepHolders();
 
+      assertThat(host.mapped).hasSize(host.isEncrypted ? host.devices.size() : 0);
       assertThat(host.proxies).isSubsetOf(host.devices.keySet());
       assertThat(host.holders).hasSameSizeAs(host.devices.keySet());
       assertThat(host.attacher.records(_ -> true)).hasSameSizeAs(host.holders);
@@ -75,6 +81,7 @@ class AttachmentSupervisorTest {
           restart();
           supervisor.tick();
         }
+        case 9 -> host.restartServer();
         default -> supervisor.tick();
       }
     } catch (StorageException | SimulatedDevices.Killed _) {
@@ -117,6 +124,38 @@ class AttachmentSupervisorTest {
     tickFor(Duration.ofSeconds(20));
 
     assertThat(host.calls).containsExactly("grow 512 false", "grow 512 true");
+  }
+
+  @Test
+  void directAttachmentWaitsForItsServerButNotForADeletedVolume() throws IOException {
+    host.isLocal = true;
+    host.mount("a");
+    var device = host.find("a").orElseThrow();
+    supervisor.tick();
+
+    host.isReachable = false;
+    host.restartServer();
+    tickFor(Duration.ofSeconds(20));
+    host.isReachable = true;
+    supervisor.tick();
+    assertThat(device.isConnected && !device.isAborted).isTrue();
+
+    host.isGranted = false;
+    host.restartServer();
+    supervisor.tick();
+    assertThat(device.isAborted).isTrue();
+  }
+
+  @Test
+  void directAttachmentGrowsFromTheBottomWithoutAProxy() throws IOException {
+    host.isLocal = true;
+    host.isEncrypted = true;
+    host.mount("a");
+
+    host.attacher.stack(host.attacher.records(_ -> true).getFirst()).grow(1024, 512);
+
+    assertThat(host.calls).containsExactly("grow /dev/nbd0", "grow /dev/dm-0");
+    assertThat(host.proxies).isEmpty();
   }
 
   @Test

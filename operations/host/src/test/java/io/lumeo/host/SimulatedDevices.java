@@ -8,8 +8,10 @@ import io.lumeo.block.holder.HolderRequest.RequestState;
 import io.lumeo.host.kernel.KernelDevices;
 import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.NbdControlRequest.Operation;
+import io.lumeo.nbd.client.LocalNbdExport;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,9 +24,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
-/// A kernel, proxies and a remote server in memory. It fails the test if a device loses its proxy
-/// or its holder by an orderly step. Not thread-safe.
+/// A kernel, proxies and a server in memory. It fails the test if a device loses its proxy or its
+/// holder by an orderly step. Not thread-safe.
 final class SimulatedDevices implements KernelDevices, HostServices, AttachmentController {
   /// The death of the calling process.
   static final class Killed extends Error {
@@ -37,6 +40,7 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
     boolean isRemovedOnClose;
     boolean isConnected = true;
     boolean isAborted;
+    boolean isDirect;
 
     Device(Path path) {
       this.path = path;
@@ -46,12 +50,17 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
   /// By the directories of their attachments.
   final Map<Path, Device> devices = new TreeMap<>();
 
+  /// By their names.
+  final Map<String, Device> mapped = new TreeMap<>();
+
   final Set<Path> proxies = new TreeSet<>();
   final Set<String> holders = new TreeSet<>();
   final List<String> calls = new ArrayList<>();
   final DeviceAttacher attacher;
 
   boolean hasNbd = true;
+  boolean isLocal;
+  boolean isEncrypted;
   boolean isReachable = true;
   boolean isGranted = true;
   boolean canFreeze = true;
@@ -66,6 +75,9 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
 
   boolean faultKills;
 
+  private final Set<Path> deadLinks = new TreeSet<>();
+  private final Map<String, Path> localRecords = new HashMap<>();
+  private int mappedCount;
   private final Map<Path, String> claims = new HashMap<>();
 
   SimulatedDevices(Path directory) {
@@ -82,7 +94,10 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
             null,
             null,
             Attachment.Purpose.MOUNT,
-            VolumeSource.of(new RemoteVolume("server", 1, id, "/", false, 0, null), false));
+            isLocal
+                ? VolumeSource.nbd("/nbd.sock", id, false)
+                : VolumeSource.of(new RemoteVolume("server", 1, id, "/", false, 0, null), false),
+            isEncrypted ? Decryption.with(null) : null);
     var device = attacher.attach(attachment);
     device(device).isMounted = true;
     attacher.detachWhenUnused(attachment, device);
@@ -91,6 +106,7 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
   /// A plain `umount`.
   void unmount(String id) {
     find(id).ifPresent(device -> device.isMounted = false);
+    above(attacher.directory(id)).ifPresent(device -> device.isMounted = false);
     removeClosed();
   }
 
@@ -100,7 +116,30 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
 
   void killProxy(Path directory) {
     proxies.remove(directory);
-    Optional.ofNullable(devices.get(directory)).ifPresent(device -> device.isConnected = false);
+    Optional.ofNullable(devices.get(directory))
+        .filter(it -> !it.isDirect)
+        .ifPresent(device -> device.isConnected = false);
+  }
+
+  /// A proxy reconnects by itself.
+  void restartServer() {
+    for (var device : devices.values()) {
+      if (device.isDirect && device.isConnected) {
+        device.isConnected = false;
+        deadLinks.add(device.path);
+      }
+    }
+  }
+
+  /// A local server releases the attachments whose records are gone or replaced.
+  void sweepHolders() {
+    holders.removeIf(id ->
+        localRecords.containsKey(id)
+            && (Files.notExists(localRecords.get(id)) || !claims.containsValue(id)));
+  }
+
+  private Optional<Device> above(Path directory) {
+    return Optional.ofNullable(mapped.get("lumeo-" + directory.getFileName()));
   }
 
   private void step() throws IOException {
@@ -120,11 +159,20 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
   }
 
   private Device device(Path path) {
-    return devices.values().stream().filter(it -> it.path.equals(path)).findFirst().orElseThrow();
+    return Stream.concat(devices.values().stream(), mapped.values().stream())
+        .filter(it -> it.path.equals(path))
+        .findFirst()
+        .orElseThrow();
   }
 
   private void removeClosed() {
-    devices.values().removeIf(device -> device.isRemovedOnClose && !device.isMounted);
+    mapped.values().removeIf(device -> device.isRemovedOnClose && !device.isMounted);
+    devices
+        .entrySet()
+        .removeIf(it ->
+            it.getValue().isRemovedOnClose
+                && !it.getValue().isMounted
+                && above(it.getKey()).isEmpty());
   }
 
   /// Reuses the lowest free number, as Linux does.
@@ -150,6 +198,7 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
         all.put(
             (KernelDevices.isNbd(device.path) ? directory : proxy(directory).file()).toString(),
             device.path));
+    mapped.forEach((name, device) -> all.put(name, device.path));
     return all;
   }
 
@@ -159,8 +208,59 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
   }
 
   @Override
-  public Path createNbd(Path socket, String name, boolean readOnly) throws IOException {
-    return create("/dev/nbd", Path.of(name));
+  public Path createNbd(LocalNbdExport export, String name, boolean readOnly) throws IOException {
+    var path = create("/dev/nbd", Path.of(name));
+    device(path).isDirect = !export.name().isEmpty();
+    assertThat(proxies.contains(Path.of(name)))
+        .as("has a proxy")
+        .isNotEqualTo(device(path).isDirect);
+    return path;
+  }
+
+  @Override
+  public void growNbd(Path device, LocalNbdExport export, String name) throws IOException {
+    reconnect(device, export, name);
+    calls.add("grow " + device);
+  }
+
+  @Override
+  public void grow(Path device, String name) {
+    calls.add("grow " + device);
+  }
+
+  @Override
+  public LinkMonitor monitorLinks() throws IOException {
+    step();
+    deadLinks.clear();
+    return new LinkMonitor() {
+      @Override
+      public Predicate<Path> poll() {
+        var reported = Set.copyOf(deadLinks);
+        deadLinks.clear();
+        return reported::contains;
+      }
+
+      @Override
+      public void close() {}
+    };
+  }
+
+  @Override
+  public boolean enableCrypt() {
+    return true;
+  }
+
+  @Override
+  public void createCrypt(Path ciphertext, String name, String keyFile) throws IOException {
+    step();
+    assertThat(mapped.put(name, new Device(Path.of("/dev/dm-" + mappedCount++)))).isNull();
+  }
+
+  @Override
+  public void unlock(Path directory, Attachment attachment, AttachmentEncryption.KeyConsumer layer)
+      throws IOException {
+    reachServer();
+    layer.open("key");
   }
 
   @Override
@@ -169,13 +269,16 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
   }
 
   @Override
-  public void reconnect(Path path, Path socket, String name) throws IOException {
-    step();
+  public void reconnect(Path path, LocalNbdExport export, String name) throws IOException {
+    reachServer();
+    if (!isGranted) {
+      throw new StorageException.NotFound("no such export");
+    }
     assertThat(device(path)).isSameAs(devices.get(Path.of(name)));
     if (device(path).isAborted) {
       throw new StorageException.Failed("not configured");
     }
-    device(path).isConnected = proxies.contains(Path.of(name));
+    device(path).isConnected = device(path).isDirect || proxies.contains(Path.of(name));
   }
 
   @Override
@@ -189,7 +292,7 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
   @Override
   public void removeOnClose(Path path, String name) throws IOException {
     step();
-    assertThat(device(path)).isSameAs(devices.get(Path.of(name)));
+    assertThat(device(path)).isSameAs(mapped.getOrDefault(name, devices.get(Path.of(name))));
     device(path).isRemovedOnClose = true;
   }
 
@@ -217,6 +320,9 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
   public void acquire(Attachment attachment, Path record) throws IOException {
     reachServer();
     holders.add(attachment.source().claim());
+    if (isLocal) {
+      localRecords.put(attachment.source().claim(), record);
+    }
     claims.put(attacher.directory(attachment.id()), attachment.source().claim());
     step(); // the reply is lost
   }

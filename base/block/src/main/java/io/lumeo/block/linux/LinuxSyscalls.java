@@ -54,6 +54,7 @@ public final class LinuxSyscalls {
 
   private static final int RWF_DSYNC = 2;
   private static final int RWF_NOWAIT = 8;
+  private static final int PR_SET_IO_FLUSHER = 57;
 
   /// Called by number, because glibc exports `fstat` only since version 2.33.
   private static final int SYS_FSTAT = "aarch64".equals(System.getProperty("os.arch")) ? 80 : 5;
@@ -106,6 +107,11 @@ public final class LinuxSyscalls {
   private static final class LazyHandles {
     static final MethodHandle PREADV2 = withErrno("preadv2", VECTORED);
     static final MethodHandle PWRITEV2 = withErrno("pwritev2", VECTORED);
+    static final MethodHandle CALL5 =
+        LINKER.downcallHandle(
+            FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG),
+            Linker.Option.captureCallState("errno"),
+            Linker.Option.firstVariadicArg(1));
 
     private LazyHandles() {}
   }
@@ -226,6 +232,25 @@ public final class LinuxSyscalls {
     return callWithBuffer("connect", descriptor, address);
   }
 
+  /// Sets a socket option whose value is an `int`.
+  public static int setsockopt(int descriptor, int level, int option, int value) {
+    try (var arena = Arena.ofConfined()) {
+      return call(
+          find("setsockopt"),
+          descriptor,
+          level,
+          option,
+          arena.allocateFrom(JAVA_INT, value).address(),
+          Integer.BYTES);
+    }
+  }
+
+  /// Tells the kernel that writeback depends on the calling thread, so that its allocations never
+  /// wait for I/O. Needs `CAP_SYS_RESOURCE`. See `PR_SET_IO_FLUSHER(2const)`.
+  public static int setIoFlusher() {
+    return call(find("prctl"), PR_SET_IO_FLUSHER, 1, 0, 0, 0);
+  }
+
   /// Reads from a socket and returns the byte count, which may be short.
   public static int read(int descriptor, byte[] target) {
     return callWithBuffer("read", descriptor, target);
@@ -259,6 +284,21 @@ public final class LinuxSyscalls {
                   CALL.invokeExact(
                       function, state, first, MemorySegment.ofAddress(second), third, fourth);
       return (int) orErrno(result, state);
+    } catch (Throwable failure) {
+      throw propagate(failure);
+    }
+  }
+
+  private static int call(
+      MemorySegment function, long first, long second, long third, long fourth, long fifth) {
+    try (var arena = Arena.ofConfined()) {
+      var state = arena.allocate(CALL_STATE);
+      return (int)
+          orErrno(
+              (int)
+                  LazyHandles.CALL5.invokeExact(
+                      function, state, first, second, third, fourth, fifth),
+              state);
     } catch (Throwable failure) {
       throw propagate(failure);
     }

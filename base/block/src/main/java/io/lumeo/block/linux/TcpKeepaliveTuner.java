@@ -1,21 +1,14 @@
 package io.lumeo.block.linux;
 
-import static java.lang.foreign.ValueLayout.ADDRESS;
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-
 import java.io.IOException;
-import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
-import java.lang.invoke.MethodHandle;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
 /// Sets the keepalive times of the TCP sockets of another process, through `pidfd_getfd(2)`. Needs
 /// Linux 5.6 and the permission to trace that process.
-@SuppressWarnings("restricted")
+
 public final class TcpKeepaliveTuner {
   // The same on all architectures.
   private static final int SYS_PIDFD_OPEN = 434;
@@ -25,11 +18,6 @@ public final class TcpKeepaliveTuner {
   private static final int TCP_KEEPINTVL = 5;
 
   private static final MemorySegment SYSCALL = LinuxSyscalls.find("syscall");
-  private static final MethodHandle SETSOCKOPT =
-      Linker.nativeLinker()
-          .downcallHandle(
-              LinuxSyscalls.find("setsockopt"),
-              FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT));
 
   private TcpKeepaliveTuner() {}
 
@@ -65,18 +53,11 @@ public final class TcpKeepaliveTuner {
     }
   }
 
+  /// Other kinds of socket reject the options.
   private static void tuneAndClose(int socket, int seconds) {
-    try (var arena = Arena.ofConfined()) {
-      var value = arena.allocateFrom(JAVA_INT, seconds);
-      for (int option : new int[] {TCP_KEEPIDLE, TCP_KEEPINTVL}) {
-        // Other kinds of socket reject the option.
-        int _ = (int) SETSOCKOPT.invokeExact(socket, IPPROTO_TCP, option, value, Integer.BYTES);
-      }
-    } catch (Throwable e) {
-      throw LinuxSyscalls.propagate(e);
-    } finally {
-      LinuxSyscalls.close(socket);
-    }
+    LinuxSyscalls.setsockopt(socket, IPPROTO_TCP, TCP_KEEPIDLE, seconds);
+    LinuxSyscalls.setsockopt(socket, IPPROTO_TCP, TCP_KEEPINTVL, seconds);
+    LinuxSyscalls.close(socket);
   }
 
   private static int require(long pid, int result) throws IOException {

@@ -97,9 +97,7 @@ public final class NbdClient implements BlockDevice {
       var negotiated =
           NbdClientHandshake.negotiate(
               channel, exportName, tls == null ? null : engine(tls, address));
-      var client = new NbdClient(channel, address, exportName, negotiated);
-      client.receiver.start();
-      return client;
+      return start(channel, address, exportName, negotiated);
     } catch (IOException | RuntimeException e) {
       channel.close();
       throw e;
@@ -120,16 +118,21 @@ public final class NbdClient implements BlockDevice {
       @Nullable String owner)
       throws IOException {
     try (var channel = open(address)) {
-      if (owner != null && address instanceof UnixDomainSocketAddress) {
-        var user = channel.socket().getOption(ExtendedSocketOptions.SO_PEERCRED).user().getName();
-        if (!user.equals(owner)) {
-          throw new StorageException.Denied(
-              "the pool belongs to user %s, but %s is served by user %s; check who has replaced that socket"
-                  .formatted(owner, address, user));
-        }
-      }
+      requireOwner(channel, address, owner);
       return NbdClientHandshake.control(
           channel, request, tls == null ? null : engine(tls, address));
+    }
+  }
+
+  static void requireOwner(NbdChannel channel, SocketAddress address, @Nullable String owner)
+      throws IOException {
+    if (owner != null && address instanceof UnixDomainSocketAddress) {
+      var user = channel.socket().getOption(ExtendedSocketOptions.SO_PEERCRED).user().getName();
+      if (!user.equals(owner)) {
+        throw new StorageException.Denied(
+            "the pool belongs to user %s, but %s is served by user %s; check who has replaced that socket"
+                .formatted(owner, address, user));
+      }
     }
   }
 
@@ -154,7 +157,18 @@ public final class NbdClient implements BlockDevice {
     return engine;
   }
 
-  private static NbdChannel open(SocketAddress address) throws IOException {
+  static NbdClient start(
+      NbdChannel channel,
+      SocketAddress address,
+      String exportName,
+      NbdNegotiatedParameters negotiated)
+      throws IOException {
+    var client = new NbdClient(channel, address, exportName, negotiated);
+    client.receiver.start();
+    return client;
+  }
+
+  static NbdChannel open(SocketAddress address) throws IOException {
     if (address instanceof InetSocketAddress internet && internet.isUnresolved()) {
       throw new StorageException.NotFound(
           "cannot resolve host \"%s\"; check its name".formatted(internet.getHostString()));

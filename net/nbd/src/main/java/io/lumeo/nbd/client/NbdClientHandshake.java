@@ -2,14 +2,17 @@ package io.lumeo.nbd.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.NbdExportInfo;
+import io.lumeo.nbd.NbdExportName;
 import io.lumeo.nbd.SocketAddressFormatter;
 import io.lumeo.nbd.protocol.NbdChannel;
 import io.lumeo.nbd.protocol.NbdProtocol;
 import io.lumeo.nbd.server.NbdAllocationContext;
+import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.BufferUnderflowException;
@@ -67,9 +70,33 @@ final class NbdClientHandshake {
     if (tls != null) {
       handshake.startTls(tls);
     }
+    try (Closeable _ = () -> handshake.tryOption(NbdProtocol.OPT_ABORT, new byte[0])) {
+      return handshake.control(request);
+    }
+  }
+
+  /// The export of a holder must be served by Lumeo, because another program might accept any name.
+  ///
+  /// @param isForKernel whether to negotiate only simple replies
+  static NbdNegotiatedParameters negotiateLocal(
+      NbdChannel channel, String exportName, boolean isForKernel) throws IOException {
+    var handshake = new NbdClientHandshake(channel);
+    handshake.exchangeFlags();
+    var name = NbdExportName.parse(exportName);
+    if (!name.holder().isEmpty()) {
+      var _ =
+          handshake.control(
+              new NbdControlRequest(NbdControlRequest.Operation.IDENTIFY, name.volume(), null));
+    }
+    return isForKernel
+        ? handshake.go(exportName, false, false, BlockDevice.SECTOR_BYTES)
+        : handshake.negotiate(exportName);
+  }
+
+  private NbdControlRequest.ControlReply control(NbdControlRequest request) throws IOException {
     var replies = new ArrayList<NbdControlRequest.ControlReply>();
     var last =
-        handshake.requestOption(
+        requestOption(
             NbdControlRequest.OPTION,
             request.encode().getBytes(UTF_8),
             reply -> {
@@ -83,7 +110,7 @@ final class NbdClientHandshake {
                         wantsFreeze));
               }
             });
-    var _ = handshake.tryOption(NbdProtocol.OPT_ABORT, new byte[0]);
+
     if (last.type == NbdProtocol.REP_ERR_UNSUP) {
       throw new StorageException.Unsupported(
           "the NBD server is older than this client, or is not Lumeo; upgrade and restart it first");
@@ -135,12 +162,18 @@ final class NbdClientHandshake {
         structured
             && (select(exportName, NbdAllocationContext.SPACE)
                 || select(exportName, NbdAllocationContext.BASE));
+    return go(exportName, structured, allocation, 1);
+  }
+
+  private NbdNegotiatedParameters go(
+      String exportName, boolean structured, boolean allocation, int alignmentBytes)
+      throws IOException {
     var collected = new ExportInfoCollector();
     var last = requestOption(NbdProtocol.OPT_GO, info(exportName), collected);
     if (last.isError()) {
       throw rejection(exportName, last);
     }
-    if (collected.minimumBytes != 1) {
+    if (collected.minimumBytes < 1 || collected.minimumBytes > alignmentBytes) {
       throw new StorageException.Unsupported(
           "export \"%s\" requires blocks of %d bytes; export it with a minimum block size of 1"
               .formatted(exportName, collected.minimumBytes));

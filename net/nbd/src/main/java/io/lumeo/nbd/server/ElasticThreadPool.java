@@ -1,5 +1,6 @@
 package io.lumeo.nbd.server;
 
+import io.lumeo.block.linux.LinuxSyscalls;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -16,6 +17,7 @@ public class ElasticThreadPool implements AutoCloseable {
 
   /// Creates a pool with up to `platformThreads` platform threads named after `name`.
   ElasticThreadPool(String name, int platformThreads) {
+    var threads = Thread.ofPlatform().daemon().name(name + "-", 0).factory();
     this.platform =
         new ThreadPoolExecutor(
             0,
@@ -23,7 +25,7 @@ public class ElasticThreadPool implements AutoCloseable {
             IDLE_SECONDS,
             TimeUnit.SECONDS,
             new SynchronousQueue<>(),
-            Thread.ofPlatform().daemon().name(name + "-", 0).factory(),
+            work -> threads.newThread(() -> runAsIoFlusher(work)),
             (work, _) -> startVirtual(work));
   }
 
@@ -43,5 +45,12 @@ public class ElasticThreadPool implements AutoCloseable {
 
   private static void startVirtual(Runnable work) {
     Thread.ofVirtual().name("nbd-more").start(work);
+  }
+
+  /// The kernel needs these threads to free the dirty pages of mounted volumes. An unprivileged
+  /// server cannot tell it so, and relies on its limit of dirty pages for each device.
+  private static void runAsIoFlusher(Runnable work) {
+    var _ = LinuxSyscalls.setIoFlusher();
+    work.run();
   }
 }

@@ -11,6 +11,7 @@ import io.lumeo.nbd.NbdControlRequest.Operation;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.NbdGrant;
+import io.lumeo.nbd.protocol.SocketDescriptors;
 import io.lumeo.nbd.writer.HolderConnection;
 import io.lumeo.nbd.writer.HolderRegistry;
 import io.lumeo.nbd.writer.InaccessibleExport;
@@ -122,6 +123,10 @@ final class NbdClientExports implements NbdNegotiationHandler {
       case IDENTIFY, ATTACH, TAKE_OVER -> executeOnExport(request, found);
       case RELEASE -> {
         registry().release(uuid, holderOf(request).id(), peer(found, false));
+        yield new NbdControlRequest.ControlReply(uuid, 0, false);
+      }
+      case DISCONNECT -> {
+        registry().disconnect(uuid, holderOf(request).id(), peer(found, false));
         yield new NbdControlRequest.ControlReply(uuid, 0, false);
       }
       case CHECK -> check(uuid, request, found, RequestState.FREEZE);
@@ -244,19 +249,11 @@ final class NbdClientExports implements NbdNegotiationHandler {
 
   /// The JDK reports only the user of a peer, so this needs the socket's descriptor.
   private HolderLifetime peerLifetime() throws IOException {
-    try {
-      var lifetime =
-          HolderLifetime.ofPeer(
-              (int) Class.forName("sun.nio.ch.SelChImpl").getMethod("getFDVal").invoke(socket));
-      if (!socket.isOpen()) {
-        throw new ClosedChannelException(); // the descriptor may have been reused
-      }
-      return lifetime;
-    } catch (ReflectiveOperationException e) {
-      throw new LinkageError(
-          "cannot identify a guest; start Java with --add-exports=java.base/sun.nio.ch=ALL-UNNAMED",
-          e);
+    var lifetime = HolderLifetime.ofPeer(SocketDescriptors.of(socket));
+    if (!socket.isOpen()) {
+      throw new ClosedChannelException(); // the descriptor may have been reused
     }
+    return lifetime;
   }
 
   private void disconnect() {

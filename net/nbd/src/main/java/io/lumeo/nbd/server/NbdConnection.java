@@ -223,9 +223,12 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
     closeChannel();
     client = null;
     var served = processor;
+    var held = exports.connection();
     exports.leave(served != null && served.hasDisconnectRequest());
-    try {
-      session.export().close();
+    try (var _ = session.export()) {
+      if (held != null) {
+        held.flushIfReleased();
+      }
     } catch (IOException e) {
       LOG.log(Level.WARNING, "Closing export \"" + session.exportName() + "\" failed", e);
     }

@@ -112,6 +112,16 @@ public final class HolderRegistry implements AutoCloseable {
     apply(uuid, holders -> holders.release(it -> it.id().equals(id) && peer.owns(it)));
   }
 
+  /// Closes the connections of one of a peer's attachments.
+  ///
+  /// @throws IOException if the store is unreachable
+  public void disconnect(String uuid, String id, NbdPeer peer) throws IOException {
+    var arbiter = arbiters.get(uuid);
+    if (arbiter != null && store.read(uuid).find(id).filter(peer::owns).isPresent()) {
+      arbiter.disconnect(id);
+    }
+  }
+
   /// Answers the request to one of a peer's attachments.
   ///
   /// @throws IOException if the store is unreachable

@@ -294,6 +294,12 @@ final class VolumeArbiter {
     }
   }
 
+  void disconnect(String holder) {
+    connections.stream()
+        .filter(it -> it.holder().equals(holder))
+        .forEach(it -> it.peer.disconnect().run());
+  }
+
   private void tryUpdate(HolderChange change) {
     try {
       update(false, change);

@@ -6,14 +6,15 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.linux.Errno;
 import io.lumeo.block.linux.LinuxSyscalls;
 import io.lumeo.common.text.UnitFormat;
+import io.lumeo.nbd.client.LocalNbdExport.NegotiatedSocket;
 import java.io.Closeable;
-import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
-import java.util.Arrays;
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /// Connects the kernel's NBD devices to Unix sockets, through the generic netlink interface of
@@ -21,9 +22,12 @@ import java.util.stream.Stream;
 /// a new connection and size while its I/O waits.
 @SuppressWarnings("ByteBufferBackingArray") // every buffer comes from ByteBuffer.allocate
 final class KernelNbdClient {
-  private static final int AF_UNIX = 1;
+
   private static final int AF_NETLINK = 16;
-  private static final int SOCK_STREAM = 1;
+  private static final int SOCK_NONBLOCK = 0x800;
+  private static final int SOL_NETLINK = 270;
+  private static final int NETLINK_ADD_MEMBERSHIP = 1;
+  private static final int SOCKADDR_NL_BYTES = 12;
   private static final int SOCK_RAW = 3;
   private static final int NETLINK_GENERIC = 16;
 
@@ -36,6 +40,8 @@ final class KernelNbdClient {
   private static final int CTRL_CMD_GETFAMILY = 3;
   private static final int CTRL_ATTR_FAMILY_ID = 1;
   private static final int CTRL_ATTR_FAMILY_NAME = 2;
+  private static final int CTRL_ATTR_MCAST_GROUPS = 7;
+  private static final int CTRL_ATTR_MCAST_GRP_ID = 2;
 
   private static final int CMD_CONNECT = 1;
   private static final int CMD_DISCONNECT = 2;
@@ -54,68 +60,90 @@ final class KernelNbdClient {
   private static final int FLAG_READ_ONLY = 2;
   private static final int CFLAG_DISCONNECT_ON_CLOSE = 2;
 
-  private static final int GREETING_BYTES = 18;
-  private static final int FIXED_NEWSTYLE_AND_NO_ZEROES = 3;
-  private static final int OPT_EXPORT_NAME = 1;
-  private static final int EXPORT_REPLY_BYTES = 10;
-
   private final int family;
 
-  private KernelNbdClient(int family) {
-    this.family = family;
+  /// The only multicast group, whose only message is `NBD_CMD_LINK_DEAD`.
+  private final int group;
+
+  private KernelNbdClient(ByteBuffer description) {
+    int start = description.position();
+    this.family = Short.toUnsignedInt(seek(description, CTRL_ATTR_FAMILY_ID).getShort());
+    var firstGroup = seek(seek(description.position(start), CTRL_ATTR_MCAST_GROUPS), 1);
+    this.group = seek(firstGroup, CTRL_ATTR_MCAST_GRP_ID).getInt();
   }
 
   /// Returns the client if the `nbd` module is loaded and this process is in the host's network
   /// namespace. Linux 5.14 is the first that stores a device's name.
   static Optional<KernelNbdClient> find() throws IOException {
-    var release = System.getProperty("os.version").split("\\D", -1);
-    if (Integer.parseInt(release[0]) * 1000 + Integer.parseInt(release[1]) < 5_014) {
+    if (!LinuxSyscalls.isKernelAtLeast(5, 14)) {
       return Optional.empty();
     }
-    return familyId("nbd").map(KernelNbdClient::new);
-  }
-
-  /// Looks up a generic netlink family.
-  private static Optional<Integer> familyId(String name) throws IOException {
     try {
-      var reply = request(GENL_ID_CTRL, CTRL_CMD_GETFAMILY, text(CTRL_ATTR_FAMILY_NAME, name));
-      return Optional.of(Short.toUnsignedInt(seek(reply, CTRL_ATTR_FAMILY_ID).getShort()));
+      return Optional.of(
+          new KernelNbdClient(
+              request(GENL_ID_CTRL, CTRL_CMD_GETFAMILY, text(CTRL_ATTR_FAMILY_NAME, "nbd"))));
     } catch (StorageException.NotFound _) {
       return Optional.empty();
     }
   }
 
   /// Connects a free device, and returns its path. `name` appears in `/sys/block/nbdN/backend`.
-  Path connect(Path socket, String name, boolean readOnly) throws IOException {
-    try (var connection = Socket.open(AF_UNIX, SOCK_STREAM, 0)) {
-      var export = handshake(connection, socket);
-      var reply =
-          request(
-              family,
-              CMD_CONNECT,
-              number(ATTR_SIZE_BYTES, export.getLong()),
-              number(
-                  ATTR_SERVER_FLAGS,
-                  Short.toUnsignedLong(export.getShort()) | (readOnly ? FLAG_READ_ONLY : 0)),
-              number(ATTR_BLOCK_SIZE_BYTES, UnitFormat.SECTOR_BYTES),
-              // With a timeout, the kernel would fail requests that wait for a restarting server.
-              number(ATTR_TIMEOUT, 0),
-              number(ATTR_DEAD_CONN_TIMEOUT, KernelDevices.RECONNECT_SECONDS),
-              text(ATTR_BACKEND_IDENTIFIER, name),
-              sockets(connection));
-      return Path.of("/dev/nbd" + seek(reply, ATTR_INDEX).getInt());
+  Path connect(NegotiatedSocket connection, String name, boolean readOnly) throws IOException {
+    var reply =
+        request(
+            family,
+            CMD_CONNECT,
+            number(ATTR_SIZE_BYTES, connection.sizeBytes()),
+            number(ATTR_SERVER_FLAGS, connection.flags() | (readOnly ? FLAG_READ_ONLY : 0)),
+            number(ATTR_BLOCK_SIZE_BYTES, UnitFormat.SECTOR_BYTES),
+            // With a timeout, the kernel would fail requests that wait for a restarting server.
+            number(ATTR_TIMEOUT, 0),
+            number(ATTR_DEAD_CONN_TIMEOUT, KernelDevices.RECONNECT_SECONDS),
+            text(ATTR_BACKEND_IDENTIFIER, name),
+            sockets(connection));
+    return device(reply);
+  }
+
+  /// Replaces a device's connection if it is dead. Otherwise the kernel ignores the new one.
+  void reconnect(Path device, NegotiatedSocket connection, String name) throws IOException {
+    request(
+        family,
+        CMD_RECONFIGURE,
+        index(device),
+        text(ATTR_BACKEND_IDENTIFIER, name),
+        sockets(connection));
+  }
+
+  /// Waits for the requests in flight, so the device must have a connection.
+  void resize(Path device, long sizeBytes, String name) throws IOException {
+    request(
+        family,
+        CMD_RECONFIGURE,
+        index(device),
+        text(ATTR_BACKEND_IDENTIFIER, name),
+        number(ATTR_SIZE_BYTES, sizeBytes));
+  }
+
+  KernelDevices.LinkMonitor monitor() throws IOException {
+    var netlink = NetlinkSocket.open(SOCK_NONBLOCK);
+    try {
+      // This binds it, which multicast requires.
+      check(
+          LinuxSyscalls.connect(
+              netlink.descriptor, buffer(SOCKADDR_NL_BYTES).putShort((short) AF_NETLINK).array()),
+          "connect");
+      check(
+          LinuxSyscalls.setsockopt(netlink.descriptor, SOL_NETLINK, NETLINK_ADD_MEMBERSHIP, group),
+          "setsockopt");
+      return new DeadLinkSubscription(netlink);
+    } catch (IOException e) {
+      netlink.close();
+      throw e;
     }
   }
 
-  /// Replaces a device's connection if it is dead, and adopts the export's size.
-  void reconnect(Path device, Path socket, String name) throws IOException {
-    try (var connection = Socket.open(AF_UNIX, SOCK_STREAM, 0)) {
-      var size = number(ATTR_SIZE_BYTES, handshake(connection, socket).getLong());
-      var backend = text(ATTR_BACKEND_IDENTIFIER, name);
-      // Separately, because a new size waits for the requests that wait for the connection.
-      request(family, CMD_RECONFIGURE, index(device), backend, sockets(connection));
-      request(family, CMD_RECONFIGURE, index(device), backend, size);
-    }
+  private static Path device(ByteBuffer attributes) {
+    return Path.of("/dev/nbd" + seek(attributes, ATTR_INDEX).getInt());
   }
 
   /// Makes the kernel disconnect a device when its last user closes it.
@@ -133,23 +161,9 @@ final class KernelNbdClient {
     request(family, CMD_DISCONNECT, index(device));
   }
 
-  private static byte[] sockets(Socket connection) {
+  private static byte[] sockets(NegotiatedSocket connection) {
     var descriptor = attribute(SOCK_FD, buffer(4).putInt(connection.descriptor()).array());
     return attribute(ATTR_SOCKETS | NLA_F_NESTED, attribute(SOCK_ITEM | NLA_F_NESTED, descriptor));
-  }
-
-  /// Connects to the default export, and returns its size and flags.
-  private static ByteBuffer handshake(Socket connection, Path socket) throws IOException {
-    connection.connect(socket);
-    connection.readFully(GREETING_BYTES);
-    connection.write(
-        ByteBuffer.allocate(20)
-            .putInt(FIXED_NEWSTYLE_AND_NO_ZEROES)
-            .put("IHAVEOPT".getBytes(UTF_8))
-            .putInt(OPT_EXPORT_NAME)
-            .putInt(0)
-            .array());
-    return connection.readFully(EXPORT_REPLY_BYTES);
   }
 
   /// Sends a request, and returns the attributes of its reply, if it has one.
@@ -161,11 +175,12 @@ final class KernelNbdClient {
     message.putShort(NLM_F_REQUEST_AND_ACK).putLong(0); // no sequence number or port
     message.put((byte) command).put((byte) 1).putShort((short) 0);
     Stream.of(attributes).forEach(message::put);
-    try (var netlink = Socket.open(AF_NETLINK, SOCK_RAW, NETLINK_GENERIC)) {
-      netlink.write(message.array());
+    try (var netlink = NetlinkSocket.open(0)) {
+      check(LinuxSyscalls.write(netlink.descriptor, message.array()), "write");
       var result = buffer(0);
       while (true) {
-        var reply = ByteBuffer.wrap(netlink.read(8192)).order(ByteOrder.nativeOrder());
+        var reply = buffer(8192);
+        reply.limit(check(LinuxSyscalls.read(netlink.descriptor, reply.array()), "read"));
         if (reply.getShort(4) == NLMSG_ERROR) {
           check(reply.getInt(NLMSG_HEADER_BYTES), "netlink command " + command);
           return result;
@@ -179,7 +194,7 @@ final class KernelNbdClient {
   private static ByteBuffer seek(ByteBuffer attributes, int type) {
     while (true) {
       int next = attributes.position() + aligned(attributes.getShort());
-      if (attributes.getShort() == type) {
+      if ((attributes.getShort() & (NLA_F_NESTED - 1)) == type) {
         return attributes;
       }
       attributes.position(next);
@@ -226,38 +241,39 @@ final class KernelNbdClient {
         : new StorageException.Failed(message);
   }
 
-  /// A socket whose descriptor can be passed to the kernel, which the JDK's cannot.
-  private record Socket(int descriptor) implements Closeable {
-    static Socket open(int domain, int type, int protocol) throws IOException {
-      return new Socket(check(LinuxSyscalls.socket(domain, type, protocol), "socket"));
-    }
-
-    void connect(Path path) throws IOException {
-      var name = (path + "\0").getBytes(UTF_8);
-      var address = buffer(2 + name.length).putShort((short) AF_UNIX).put(name).array();
-      check(LinuxSyscalls.connect(descriptor, address), "connect to " + path);
-    }
-
-    /// A message of this size is never written in part.
-    void write(byte[] message) throws IOException {
-      check(LinuxSyscalls.write(descriptor, message), "write");
-    }
-
-    byte[] read(int maxBytes) throws IOException {
-      var bytes = new byte[maxBytes];
-      int count = check(LinuxSyscalls.read(descriptor, bytes), "read");
-      if (count == 0) {
-        throw new EOFException("cannot configure an NBD device: the connection was closed");
+  private record DeadLinkSubscription(NetlinkSocket netlink) implements KernelDevices.LinkMonitor {
+    @Override
+    public Predicate<Path> poll() throws IOException {
+      var dead = new HashSet<Path>();
+      boolean hasOverflowed = false;
+      var message = buffer(256);
+      while (true) {
+        int result = LinuxSyscalls.read(netlink.descriptor, message.array());
+        if (result == -Errno.EAGAIN) {
+          return hasOverflowed ? _ -> true : dead::contains;
+        }
+        if (result == -Errno.ENOBUFS) {
+          hasOverflowed = true;
+        } else {
+          dead.add(
+              device(
+                  message
+                      .limit(check(result, "read"))
+                      .position(NLMSG_HEADER_BYTES + GENL_HEADER_BYTES)));
+        }
       }
-      return Arrays.copyOf(bytes, count);
     }
 
-    ByteBuffer readFully(int count) throws IOException {
-      var bytes = ByteBuffer.allocate(count);
-      while (bytes.hasRemaining()) {
-        bytes.put(read(bytes.remaining()));
-      }
-      return bytes.flip();
+    @Override
+    public void close() throws IOException {
+      netlink.close();
+    }
+  }
+
+  private record NetlinkSocket(int descriptor) implements Closeable {
+    static NetlinkSocket open(int flags) throws IOException {
+      return new NetlinkSocket(
+          check(LinuxSyscalls.socket(AF_NETLINK, SOCK_RAW | flags, NETLINK_GENERIC), "socket"));
     }
 
     @Override

@@ -4,7 +4,10 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.linux.Errno;
 import io.lumeo.block.linux.LinuxSyscalls;
 import io.lumeo.common.RetryWindow;
+import io.lumeo.filesystem.Cryptsetup;
 import io.lumeo.filesystem.ExternalToolRunner;
+import io.lumeo.filesystem.SysfsBlockDevice;
+import io.lumeo.nbd.client.LocalNbdExport;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -18,17 +21,27 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// The [KernelDevices] of this host, through sysfs, netlink and `losetup`.
+/// The [KernelDevices] of this host, through sysfs, netlink, `losetup` and `cryptsetup`.
 public record LinuxKernelDevices(ExternalToolRunner tools) implements KernelDevices {
   private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(15);
+  private static final System.Logger LOG = System.getLogger(LinuxKernelDevices.class.getName());
+  private static final String CRYPTSETUP_PACKAGE = "cryptsetup-bin";
+
+  /// The kernel resends the requests of a dead connection only when their timers fire, by default
+  /// after 30 s. It rounds this up to two seconds, and merely logs a request that is slow.
+  private static final String RESEND_MILLIS = "1500";
 
   @Override
   public Map<String, Path> byBackend() throws IOException {
     var devices = new HashMap<String, Path>();
-    try (var disks = Files.newDirectoryStream(Path.of("/sys/block"), "{loop,nbd}*")) {
+    try (var disks = Files.newDirectoryStream(Path.of("/sys/block"), "{loop,nbd,dm-}*")) {
       for (var disk : disks) {
         var device = Path.of("/dev").resolve(disk.getFileName());
-        readAttribute(disk.resolve(KernelDevices.isLoop(device) ? "loop/backing_file" : "backend"))
+        readAttribute(
+                disk.resolve(
+                    KernelDevices.isLoop(device)
+                        ? "loop/backing_file"
+                        : KernelDevices.isNbd(device) ? "backend" : "dm/name"))
             .ifPresent(backend -> devices.put(backend, device));
       }
     }
@@ -53,16 +66,64 @@ public record LinuxKernelDevices(ExternalToolRunner tools) implements KernelDevi
 
   @Override
   public boolean enableNbd() throws IOException {
-    if (Files.notExists(Path.of("/sys/module/nbd"))
-        && Files.isDirectory(Path.of("/lib/modules", System.getProperty("os.version")))) {
-      tools.run("kmod", List.of("modprobe", "--quiet", "nbd")); // fails if there is no module
-    }
+    loadModule("nbd");
     return KernelNbdClient.find().isPresent();
   }
 
   @Override
-  public Path createNbd(Path socket, String name, boolean readOnly) throws IOException {
-    return kernelClient().connect(socket, name, readOnly);
+  public boolean enableCrypt() throws IOException {
+    loadModule("dm_crypt");
+    return Files.exists(Path.of("/sys/module/dm_crypt"))
+        && Files.exists(Path.of("/dev/mapper/control"))
+        && tools.canRun(Cryptsetup.PROGRAM);
+  }
+
+  private void loadModule(String name) throws IOException {
+    if (Files.notExists(Path.of("/sys/module", name))
+        && Files.isDirectory(Path.of("/lib/modules", System.getProperty("os.version")))) {
+      tools.run("kmod", List.of("modprobe", "--quiet", name)); // fails if there is no module
+    }
+  }
+
+  @Override
+  public void createCrypt(Path ciphertext, String name, String keyFile) throws IOException {
+    var result =
+        tools.run(
+            CRYPTSETUP_PACKAGE,
+            List.of(
+                Cryptsetup.PROGRAM,
+                "open",
+                "--type=luks1",
+                "--allow-discards",
+                "--key-file",
+                keyFile,
+                ciphertext.toString(),
+                name));
+    if (result.exitCode() != 0) {
+      throw result.exitCode() == Cryptsetup.WRONG_KEY
+          ? new StorageException.Denied(result.reason())
+          : new StorageException.Failed(
+              "cryptsetup cannot open %s: %s".formatted(ciphertext, result.reason()));
+    }
+  }
+
+  @Override
+  public Path createNbd(LocalNbdExport export, String name, boolean readOnly) throws IOException {
+    Path device;
+    try (var connection = ServerCalls.withTimeout(export::connectForKernel)) {
+      device = kernelClient().connect(connection, name, readOnly);
+    }
+    try {
+      Files.writeString(
+          SysfsBlockDevice.of(device).directory().resolve("queue/io_timeout"), RESEND_MILLIS);
+    } catch (IOException e) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "{0} may pause for 30 s when its server restarts: cannot write {1}",
+          device,
+          e.getMessage());
+    }
+    return device;
   }
 
   @Override
@@ -80,8 +141,35 @@ public record LinuxKernelDevices(ExternalToolRunner tools) implements KernelDevi
   }
 
   @Override
-  public void reconnect(Path device, Path socket, String name) throws IOException {
-    kernelClient().reconnect(device, socket, name);
+  public void reconnect(Path device, LocalNbdExport export, String name) throws IOException {
+    try (var connection = ServerCalls.withTimeout(export::connectForKernel)) {
+      kernelClient().reconnect(device, connection, name);
+    }
+  }
+
+  @Override
+  public void growNbd(Path device, LocalNbdExport export, String name) throws IOException {
+    try (var connection = ServerCalls.withTimeout(export::connectForKernel)) {
+      var client = kernelClient();
+      client.reconnect(device, connection, name);
+      if (connection.sizeBytes() > SysfsBlockDevice.of(device).sizeBytes()) {
+        client.resize(device, connection.sizeBytes(), name);
+      }
+    }
+  }
+
+  @Override
+  public void grow(Path device, String name) throws IOException {
+    if (KernelDevices.isLoop(device)) {
+      tools.runChecked("mount", List.of("losetup", "--set-capacity", device.toString()));
+    } else {
+      tools.runChecked(CRYPTSETUP_PACKAGE, List.of(Cryptsetup.PROGRAM, "resize", name));
+    }
+  }
+
+  @Override
+  public LinkMonitor monitorLinks() throws IOException {
+    return kernelClient().monitor();
   }
 
   @Override
@@ -93,6 +181,9 @@ public record LinuxKernelDevices(ExternalToolRunner tools) implements KernelDevi
   public void removeOnClose(Path device, String name) throws IOException {
     if (KernelDevices.isLoop(device)) {
       tools.runChecked("mount", List.of("losetup", "--detach", device.toString()));
+    } else if (KernelDevices.isMapped(device)) {
+      tools.runChecked(
+          CRYPTSETUP_PACKAGE, List.of(Cryptsetup.PROGRAM, "close", "--deferred", name));
     } else {
       kernelClient().disconnectOnClose(device, name);
     }

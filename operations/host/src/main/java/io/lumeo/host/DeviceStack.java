@@ -1,0 +1,273 @@
+package io.lumeo.host;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.filesystem.FileSystemCommands;
+import io.lumeo.host.kernel.KernelDevices;
+import io.lumeo.nbd.client.LocalNbdExport;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// The layers that present one volume as a block device: a [VolumeProxy] unless the kernel connects
+/// directly, an NBD or loop device as the *transport*, and dm-crypt if that decrypts.
+///
+/// It keeps no state in memory, and every method can be repeated after a crash. Those that change
+/// it need the attachment's lock, except for [#reconnect].
+///
+/// @param directory the attachment's, which also names its devices in sysfs
+record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
+  /// A fact that is stored as an empty file, because a running 0.2.0 would reject another field in
+  /// the record.
+  enum Flag {
+    /// The kernel connects to the server, without a proxy.
+    DIRECT("direct"),
+    /// dm-crypt decrypts.
+    DM_CRYPT("dm-crypt"),
+    /// The kernel has been told to remove the transport at its last close.
+    RELEASING("watched"),
+    /// Its I/O has been failed on purpose.
+    ABORTED("aborted"),
+    /// Its proxy is being restarted, and the transport is not connected to that yet.
+    RESUMING("resuming");
+
+    private final String file;
+
+    Flag(String file) {
+      this.file = file;
+    }
+
+    boolean isSetIn(Path directory) {
+      return Files.exists(directory.resolve(file));
+    }
+  }
+
+  boolean has(Flag flag) {
+    return flag.isSetIn(directory);
+  }
+
+  /// The device for its users. Needs no privileges, without which an incomplete dm-crypt stack
+  /// shows its transport.
+  ///
+  /// @param devices from [KernelDevices#byBackend]
+  Optional<Path> top(Map<String, Path> devices) {
+    return Optional.ofNullable(devices.get(cryptName()))
+        .or(() -> transport(devices).filter(_ -> !has(Flag.DM_CRYPT)));
+  }
+
+  Optional<Path> transport(Map<String, Path> devices) {
+    return Stream.of(directory, proxy().file())
+        .map(backend -> devices.get(backend.toString()))
+        .filter(Objects::nonNull)
+        .findFirst();
+  }
+
+  /// Builds all layers, and returns the top.
+  Path create() throws IOException {
+    var source = attachment.source();
+    boolean hasNbd = host.kernel.enableNbd();
+    var decryption = attachment.decryption();
+    if (decryption != null
+        && decryption.range() == null
+        && !source.readOnly()
+        && host.kernel.enableCrypt()) {
+      set(Flag.DM_CRYPT);
+    }
+    if (!hasNbd) {
+      proxy().startFuse(attachment);
+    } else if (serverExport().isEmpty()
+        || attachment.hasOverlay()
+        || (attachment.decrypts() && !has(Flag.DM_CRYPT))) {
+      proxy().startNbd(attachment);
+    } else {
+      set(Flag.DIRECT);
+    }
+    if (attachment.hasOverlay()) {
+      replayJournal(connect(hasNbd, false, false));
+    }
+    if (!has(Flag.DM_CRYPT)) {
+      return connect(hasNbd, source.readOnly(), attachment.purpose() == Attachment.Purpose.DEVICE);
+    }
+    // The transport is made only when the header is written, so that it caches no older one.
+    host.services.unlock(
+        directory,
+        attachment,
+        keyFile -> {
+          var existing = transport();
+          host.kernel.createCrypt(
+              existing.isPresent() ? existing.get() : connect(hasNbd, false, false),
+              cryptName(),
+              keyFile);
+        });
+    return crypt().orElseThrow(this::gone);
+  }
+
+  /// Makes the top show the size of a volume that has grown.
+  void grow(long volumeBytes, long plaintextBytes) throws IOException {
+    var transport = transport().orElseThrow(this::gone);
+    long transportBytes = has(Flag.DM_CRYPT) ? volumeBytes : plaintextBytes;
+    if (KernelDevices.isLoop(transport)) {
+      proxy().resize(attachment, transportBytes);
+      host.await(
+          () -> Files.size(proxy().file()) >= transportBytes); // FUSE caches the size for a second
+      host.kernel.grow(transport, directory.toString());
+    } else {
+      if (!has(Flag.DIRECT)) {
+        proxy().kill(); // the size of QEMU's export is fixed
+        resume();
+      }
+      host.kernel.growNbd(transport, export(), directory.toString());
+    }
+    if (has(Flag.DM_CRYPT)) {
+      host.kernel.grow(crypt().orElseThrow(this::gone), cryptName());
+    }
+  }
+
+  /// Makes the top disappear at its last close. The daemon then removes the other layers.
+  void removeOnClose(Path top) throws IOException {
+    if (has(Flag.DM_CRYPT)) {
+      host.kernel.removeOnClose(top, cryptName());
+    } else {
+      host.kernel.removeOnClose(top, directory.toString());
+      set(Flag.RELEASING);
+    }
+  }
+
+  /// Removes the devices, but not the proxy.
+  ///
+  /// @throws StorageException.Busy if a program keeps one open
+  void removeDevices() throws IOException {
+    var crypt = crypt().orElse(null);
+    if (crypt != null) {
+      try (var _ = host.kernel.pin(crypt)) {
+        if (crypt().isPresent()) {
+          host.kernel.removeOnClose(crypt, cryptName());
+        }
+      }
+      if (!host.await(() -> crypt().isEmpty())) {
+        throw stillOpen(crypt);
+      }
+    }
+    var transport = transport().orElse(null);
+    if (transport != null && !release(transport)) {
+      set(Flag.RELEASING);
+      throw stillOpen(transport);
+    }
+  }
+
+  /// Fails all pending and future I/O.
+  void abort() throws IOException {
+    var transport = transport();
+    if (transport.filter(KernelDevices::isNbd).isPresent()) {
+      host.kernel.disconnect(transport.get());
+      set(Flag.RELEASING);
+    }
+    if (transport.isPresent()) {
+      set(Flag.ABORTED);
+    }
+    proxy().kill();
+  }
+
+  boolean hasLostProxy() throws IOException {
+    return !attachment.isOwnDevice()
+        && !has(Flag.DIRECT)
+        && (has(Flag.RESUMING) || !proxy().isRunning());
+  }
+
+  /// Whether it survives its proxy. A FUSE file does not.
+  boolean canResume() throws IOException {
+    return !has(Flag.ABORTED) && transport().filter(KernelDevices::isNbd).isPresent();
+  }
+
+  /// Restarts a dead proxy. Returns false if the device is lost.
+  boolean resume() throws IOException {
+    if (hasLostProxy() && canResume()) {
+      set(Flag.RESUMING);
+      proxy().kill(); // an interrupted start may have left one without an export
+      proxy().startNbd(attachment);
+      host.kernel.reconnect(transport().orElseThrow(this::gone), export(), directory.toString());
+      Files.delete(directory.resolve(Flag.RESUMING.file));
+    }
+    return !has(Flag.ABORTED) && !hasLostProxy();
+  }
+
+  /// Offers a direct attachment a new connection, which the kernel takes only if its own is dead.
+  /// Takes no lock, because the holder of one may be waiting for I/O.
+  void reconnect() throws IOException {
+    var transport = has(Flag.DIRECT) && !has(Flag.ABORTED) ? transport().orElse(null) : null;
+    if (transport != null) {
+      host.kernel.reconnect(transport, export(), directory.toString());
+    }
+  }
+
+  /// Only this temporary device can write to the overlay. Later writes would be lost unnoticed.
+  private void replayJournal(Path device) throws IOException {
+    var type = host.fileSystems().probe(device).filter(FileSystemCommands::hasJournal);
+    if (type.isPresent()) {
+      host.fileSystems().replayJournal(device, type.get(), directory);
+    }
+    if (!release(device)) {
+      throw new StorageException.Busy("another program has opened %s; try again".formatted(device));
+    }
+  }
+
+  private Path connect(boolean hasNbd, boolean readOnly, boolean withPartitions)
+      throws IOException {
+    return hasNbd
+        ? host.kernel.createNbd(export(), directory.toString(), readOnly)
+        : host.kernel.createLoop(proxy().file(), readOnly, withPartitions);
+  }
+
+  /// Removes the transport, or returns false if a program keeps it open.
+  private boolean release(Path device) throws IOException {
+    try (var _ = host.kernel.pin(device)) {
+      if (transport().isPresent() && !has(Flag.RELEASING)) {
+        host.kernel.removeOnClose(device, directory.toString());
+      }
+    }
+    return host.await(() -> transport().isEmpty());
+  }
+
+  private LocalNbdExport export() {
+    return has(Flag.DIRECT)
+        ? serverExport().orElseThrow()
+        : new LocalNbdExport(proxy().socket(), "", null);
+  }
+
+  private Optional<LocalNbdExport> serverExport() {
+    return attachment.source().localExport(attachment.serverUser(), false);
+  }
+
+  private Optional<Path> transport() throws IOException {
+    return transport(host.kernel.byBackend());
+  }
+
+  private Optional<Path> crypt() throws IOException {
+    return has(Flag.DM_CRYPT) ? top(host.kernel.byBackend()) : Optional.empty();
+  }
+
+  private String cryptName() {
+    return "lumeo-" + directory.getFileName();
+  }
+
+  private VolumeProxy proxy() {
+    return host.proxy(directory);
+  }
+
+  private void set(Flag flag) throws IOException {
+    Files.writeString(directory.resolve(flag.file), "");
+  }
+
+  private StorageException gone() {
+    return new StorageException.NotFound(
+        "'%s' is no longer attached".formatted(attachment.displayName()));
+  }
+
+  private static StorageException stillOpen(Path device) {
+    return new StorageException.Busy(
+        "%s is still open, and is detached when the last program closes it".formatted(device));
+  }
+}
