@@ -2,7 +2,9 @@ package io.lumeo.simulation;
 
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.lumeo.block.holder.LegacyHolderTags;
 import io.lumeo.cluster.datanode.Datanode;
 import io.lumeo.cluster.datanode.MemoryExtentStore;
 import io.lumeo.cluster.datanode.MemoryMarkerStore;
@@ -30,7 +32,6 @@ import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.ReplicatedLog.RaftMember;
 import io.lumeo.cluster.protocol.RpcHandler;
 import io.lumeo.cluster.protocol.RpcTransport;
-import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.testing.SimulatedClock;
 import io.lumeo.testing.SimulatedEventLoop;
 import io.lumeo.testing.SimulatedNetwork;
@@ -450,9 +451,9 @@ final class SimulatedCluster {
     var removed =
         Stream.concat(names(PeerIdentity.Role.GATEWAY).stream(), Stream.of("none"))
             .filter(other -> !other.equals(node))
-            .map(VolumeTags::attachedTo)
+            .map(LegacyHolderTags.ATTACHED_TO::concat)
             .toList();
-    var added = Stream.ofNullable(node).map(VolumeTags::attachedTo).toList();
+    var added = Stream.ofNullable(node).map(LegacyHolderTags.ATTACHED_TO::concat).toList();
     return new ClusterVolumeChange.Update(volume, null, added, removed, null, null);
   }
 

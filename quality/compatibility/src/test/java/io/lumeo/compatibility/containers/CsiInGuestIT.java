@@ -81,7 +81,7 @@ class CsiInGuestIT {
   }
 
   @Test
-  void kernelDeviceGrowsAndOutlivesItsProxy() throws IOException {
+  void kernelDeviceGrowsAndOutlivesAllProcesses() throws IOException {
     shell(
         """
         busybox ifconfig lo up
@@ -94,10 +94,12 @@ class CsiInGuestIT {
     // As when a container runtime kills the driver's control group.
     shell(
         """
-        pkill -KILL -f '[M]ain csi|[q]emu-storage-daemon'
-        rm /run/csi.log
+        pkill -KILL -f '[M]ain (csi|helper|up)'
+        rm /run/csi.log /run/pool/server.json
         (echo paused >/run/target/note && sync /run/target/note) &
         writer=$!
+        lumeo up /run/pool --nbd unix --rest 0 >/run/up.log 2>&1 &
+        await test -e /run/pool/server.json
         driver --dir /run/pool
         wait $writer
         """);

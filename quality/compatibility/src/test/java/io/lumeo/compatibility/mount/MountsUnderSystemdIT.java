@@ -63,20 +63,59 @@ class MountsUnderSystemdIT {
   }
 
   @BeforeEach
-  void install() {
+  void createDisk() {
     script("packaging/dist", "--quick", "--deb", scratch);
     disk = scratch.resolve("root");
     ExternalTool.named("cp")
         .run("--sparse=always", script("quality/rig/fetch-tools", "debian"), disk)
         .expectSuccess();
+  }
+
+  private void install() {
     guest = UserModeLinuxGuest.bootSystemd(List.of(disk));
     shell(INSTALL);
+  }
+
+  /// The kernel can free the volumes' dirty pages only through the unprivileged server, which needs
+  /// memory too.
+  @Test
+  void tenTimesTheMemoryIsWrittenToFourVolumesAtOnce() {
+    var pool = scratch.resolve("pool");
+    ExternalTool.named("mkfs.ext4").run("-q", "-F", pool, "12G").expectSuccess();
+    guest = UserModeLinuxGuest.bootSystemd(List.of(disk, pool), 768);
+
+    var log =
+        shell(
+            """
+            mount --mkdir /dev/ubdb /var/lib/lumeo
+            dpkg --install "$scratch"/*.deb
+            cat >/etc/lumeo/conf.d/tank.yaml <<END
+            hosts: [{name: tank, kind: pool, directory: /var/lib/lumeo/pool}]
+            server: {pool: {directory: /var/lib/lumeo/pool}}
+            END
+            systemctl start lumeo-server
+            for v in a b c d; do
+              lumeo volume create tank:$v 3G
+              lumeo volume mount tank:$v /srv/$v --fs ext4 --yes
+            done
+            printf '%s\\n' a b c d | xargs -P 4 -I @ dd if=/dev/zero of=/srv/@/f bs=1M count=1920 conv=fsync
+            [ "$(du -m /var/lib/lumeo/pool/pool.data | cut -f1)" -ge 7680 ]
+
+            # The next server has other namespaces, and must still replay the log.
+            echo unflushed | dd of=/srv/a/g bs=1M conv=sync oflag=direct
+            systemctl kill --signal=KILL lumeo-server
+            dd if=/srv/a/g bs=1M iflag=direct | grep -a unflushed
+            dmesg; journalctl -u lumeo-server
+            """);
+
+    assertThat(log).doesNotContain("Out of memory", "I/O error", "mapping log");
   }
 
   /// A container runtime replaces a pod by killing its control group. The host's `curl` is the gRPC
   /// client.
   @Test
   void mountsOutliveTheDriversPodTheDaemonAndTheirProxies() {
+    install();
     var uuid =
         shell(
                 "lumeo volume create /srv/far:claim 64M --tag lumeo.blank >&2; lumeo volume show /srv/far:claim -o json | jq -r .uuid")
@@ -122,6 +161,7 @@ class MountsUnderSystemdIT {
 
   @Test
   void volumeIsMountedAfterAPowerCutAndReleasedBeforeTheNetworkStops() {
+    install();
     shell(
         """
         lumeo volume grant /srv/far:vol0 --client web --credentials /etc/web

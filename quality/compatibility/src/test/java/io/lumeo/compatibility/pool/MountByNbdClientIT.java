@@ -4,35 +4,36 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
+import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.rig.Launcher;
 import io.lumeo.testing.rig.UserModeLinuxGuest;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Tests `lumeo volume mount` with kernel NBD devices. The server, the commands and the CSI driver
-/// all run in a guest.
+/// Tests `lumeo volume mount` with kernel NBD devices. The server and the commands run in a guest,
+/// which has no QEMU.
 @Tag("cli")
 @Tag("host")
 @Tag("service")
 class MountByNbdClientIT {
   private UserModeLinuxGuest guest;
 
-  @BeforeEach
-  void serve(@TempDir Path scratch) {
+  @TempDir private Path scratch;
+
+  private void serve(Function<List<Path>, UserModeLinuxGuest> kernel) {
     var disk = scratch.resolve("disk");
     ExternalTool.named("truncate").run("-s", "64M", disk).expectSuccess();
-    guest = UserModeLinuxGuest.boot(List.of(disk));
+    guest = kernel.apply(List.of(disk));
     guest
         .shell(
             """
             busybox ifconfig lo up
+            mount --bind /bin/false "$(command -v qemu-storage-daemon)"
             mkdir -p /mnt/vol0 /dev/shm
             cat >/run/lumeo <<'SCRIPT'
             #!/bin/sh
@@ -41,7 +42,7 @@ class MountByNbdClientIT {
             chmod +x /run/lumeo
             cat >/run/up <<'SCRIPT'
             rm -f /run/pool/server.json
-            /run/lumeo up /run/pool --nbd unix --rest 0 --data-size 1G >/run/up.log 2>&1 &
+            /run/lumeo up /run/pool --nbd unix --rest 0 --data-size 1G --volume-size 200M >/run/up.log 2>&1 &
             until [ -e /run/pool/server.json ]; do
               kill -0 $! || { cat /run/up.log >&2; exit 1; }
               busybox usleep 100000
@@ -63,20 +64,81 @@ class MountByNbdClientIT {
     return guest.shell("/run/lumeo " + words + " --dir /run/pool").expectSuccess().stdout();
   }
 
-  @Test
-  void filesSurviveAServerRestartAndForeignDeviceIsUntouched() throws IOException {
-    lumeo("volume mount vol0 /mnt/vol0 --fs ext4");
+  /// Runs a script while fio writes and verifies new blocks without flushing, until its first
+  /// error.
+  private void underLoad(String script) {
     guest
         .shell(
             """
-            grep '^/dev/nbd0 /mnt/vol0 ext4' /proc/mounts
-            kill -KILL "$(cat /run/up.pid)"
-            (echo 'by nbd' >/mnt/vol0/note && sync /mnt/vol0/note) &
-            writer=$!
-            sh /run/up
-            wait $writer
-            """)
+            cd /run; rm -f stop; export PATH=/run:$PATH LUMEO_DIR=/run/pool
+            until [ -e stop ]; do
+              fio --name=load --thread --directory=/mnt/vol0 --size=4M --bs=64k --rw=randwrite --direct=1 \\
+                --rate_iops=20 --verify=crc32c --randrepeat=0 --unlink=1 --output=load.log
+              sync; fstrim /mnt/vol0
+            done & load=$!
+            %s
+            touch stop; wait $load
+            """
+                .formatted(script),
+            TestTimeouts.LONG_JOB)
         .expectSuccess();
+  }
+
+  @Test
+  void busyVolumeGrowsAndSurvivesItsServer() {
+    serve(UserModeLinuxGuest::boot);
+    growAndRestart();
+  }
+
+  @Test
+  @Nightly
+  void busyVolumeGrowsAndSurvivesItsServerOnAnOlderKernel() {
+    serve(UserModeLinuxGuest::bootDebian12);
+    growAndRestart();
+  }
+
+  /// The directory belongs to root, so only the handshake can tell that another program serves it.
+  @Test
+  @Nightly
+  void redirectedSocketGetsNoDataAndAForcedDetachFailsTheIo() {
+    serve(UserModeLinuxGuest::boot);
+    lumeo("volume mount vol0 /mnt/vol0 --fs ext4");
+    underLoad(
+        """
+        kill -KILL "$(cat up.pid)"; rm pool/nbd.sock
+        nbdkit --unix pool/nbd.sock --pidfile /run/nbdkit.pid --filter=log memory 1G logfile=/run/nbdkit.log
+        until grep -q 'is not Lumeo' lumeo-host/*.log; do sleep 1; done
+        [ "$(grep -Ec 'Read|Write' nbdkit.log)" = 0 ]
+        kill "$(cat nbdkit.pid)"; rm -f pool/nbd.sock
+        sh up
+        """);
+
+    guest
+        .shell(
+            "unshare --mount sh -ec 'mount -t tmpfs none /run/lumeo-attachments; /run/lumeo volume detach vol0 --force --dir /run/pool'")
+        .expectSuccess();
+
+    assertThat(guest.shell("dd if=/dev/nbd0 of=/dev/null count=1 iflag=direct").stderr())
+        .contains("Input/output error");
+    lumeo("volume umount vol0");
+  }
+
+  private void growAndRestart() {
+    lumeo("volume mount vol0 /mnt/vol0 --fs ext4");
+    underLoad(
+        """
+        lumeo volume resize vol0 400M
+        [ "$(df -m --output=size /mnt/vol0 | tail -n 1)" -gt 300 ]
+        [ "$(dmesg | grep -c 'reconnected socket')" = 0 ]
+
+        # A request that is in flight outlasts its timer, and then its server.
+        stuck=$(dmesg | grep -c 'stuck request' || true)
+        kill -STOP "$(cat up.pid)"
+        until [ "$(dmesg | grep -c 'stuck request')" -gt "$stuck" ]; do sleep 0.2; done
+        kill -KILL "$(cat up.pid)"
+        sh up
+        echo 'by nbd' >/mnt/vol0/note
+        """);
     lumeo("volume umount vol0");
     guest
         .shell("! grep /mnt/vol0 /proc/mounts | grep nbd; test ! -e /sys/block/nbd0/pid")
@@ -100,8 +162,8 @@ class MountByNbdClientIT {
   }
 
   @Test
-  @Nightly
-  void encryptedVolumeGrowsWithoutItsKeyFileAndOpensInDmCrypt() throws IOException {
+  void encryptedVolumeGrowsWithoutItsKeyFileAndIsTrimmed() {
+    serve(UserModeLinuxGuest::boot);
     guest.loadEncryption();
     guest
         .shell("for k in old new; do head -c 32 /dev/urandom | base64 >/run/$k.key; done")
@@ -111,21 +173,33 @@ class MountByNbdClientIT {
     lumeo("volume change-key secret --key-file /run/old.key --new-key-file /run/new.key");
     guest.shell("echo kept >/mnt/vol0/note; sync; mv /run/new.key /run/away").expectSuccess();
     lumeo("volume resize secret 200M");
-    lumeo("volume umount secret");
+    guest
+        .shell(
+            """
+            cd /run; export PATH=/run:$PATH LUMEO_DIR=/run/pool
+            used() { du -m pool/pool.data | cut -f1; }
+            [ "$(df -m --output=size /mnt/vol0 | tail -n 1)" -gt 150 ]
+            yes plaintext | head -c 12M >/mnt/vol0/large; sync; rm /mnt/vol0/large; sync
+            [ "$(head -c 64M pool/pool.data | grep -c plaintext)" = 0 ]
+            before=$(used)
+            lumeo volume trim secret
+            until [ "$(used)" -lt $((before - 10)) ]; do sleep 0.2; done
 
-    var page =
-        Files.readString(Path.of(System.getProperty("lumeo.root"), "docs/how-to/encryption.md"));
-    var trim = page.substring(page.indexOf("device=$("), page.lastIndexOf("```"));
-    var result =
-        guest.shell(
-            "cd /run; mv away new.key; export PATH=/run:$PATH LUMEO_DIR=/run/pool\n"
-                + trim.replace("fstrim", "cat /mnt/note; fstrim"));
-    assertThat(result.expectSuccess().stdout()).startsWith("kept");
+            umount /mnt/vol0
+            while [ -n "$(ls lumeo-attachments)" ]; do sleep 0.2; done
+            lumeo volume mount secret /mnt/vol0 --key-file old.key 2>&1 | grep 'does not open'
+            lumeo volume mount secret /mnt/vol0 --key-file away
+            grep kept /mnt/vol0/note
+            lumeo volume umount secret
+            [ ! -e /sys/block/dm-0 ] && [ ! -e /sys/block/nbd0/pid ]
+            """)
+        .expectSuccess();
   }
 
   @Test
   @Nightly
   void keyOfALogicalVolumeIsChanged() {
+    serve(UserModeLinuxGuest::boot);
     guest.loadEncryption();
 
     guest

@@ -157,6 +157,11 @@ public final class UserModeLinuxGuest implements AutoCloseable {
     return boot(kernelDirectory("kernel"), disks, List.of());
   }
 
+  /// As [#boot(List)], with this much memory instead of 768 MiB.
+  public static UserModeLinuxGuest boot(List<Path> disks, int memoryMib) {
+    return boot(kernelDirectory("kernel"), disks, List.of("mem=%dM".formatted(memoryMib)));
+  }
+
   /// Boots Debian 12's kernel, which differs in some behavior and runs programs at a third of the
   /// speed.
   public static UserModeLinuxGuest bootDebian12(List<Path> disks) {
@@ -167,8 +172,13 @@ public final class UserModeLinuxGuest implements AutoCloseable {
   /// when systemd has reached `basic.target`. The host's files are in `/host`. Use only [#shell] to
   /// run commands.
   public static UserModeLinuxGuest bootSystemd(List<Path> disks) {
+    return bootSystemd(disks, 2048);
+  }
+
+  /// As [#bootSystemd(List)], with this much memory.
+  public static UserModeLinuxGuest bootSystemd(List<Path> disks, int memoryMib) {
     var kernel = kernelDirectory("kernel");
-    return boot(kernel, disks, List.of("mem=2G"), systemdInit(kernel));
+    return boot(kernel, disks, List.of("mem=%dM".formatted(memoryMib)), systemdInit(kernel));
   }
 
   /// Does the work of an initramfs, and adds the command loop as a service.
