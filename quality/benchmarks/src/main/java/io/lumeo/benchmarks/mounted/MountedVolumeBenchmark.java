@@ -11,65 +11,109 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 
-/// Runs fio and pgbench on ext4 on a mounted volume: on this machine beside a plain loop file, and
-/// in a guest with kernel NBD beside dm-thin. The commands are in `quality/benchmarks/mounted`.
-/// Needs root.
+/// Runs fio and pgbench on ext4 on a mounted volume, beside the last release and a plain loop file:
+/// on this machine, and in a guest with kernel NBD and dm-thin. The commands are in
+/// `quality/benchmarks/mounted`. Needs root.
 public final class MountedVolumeBenchmark {
   private static final boolean SMOKE = Boolean.getBoolean("smoke");
   private static final int WARM_UP_ROUNDS = SMOKE ? 0 : 1;
   private static final int ROUNDS = SMOKE ? 1 : 3;
   private static final String SECONDS = SMOKE ? "1" : "2";
-  private static final Target TARGET = new Target.AtLeast(0.7);
 
-  private static final List<Workload> WORKLOADS =
+  /// The rounds together are the minute between two snapshots.
+  private static final String PGBENCH_SECONDS = SMOKE ? "1" : "20";
+
+  private static final String RELEASE_COMMIT = "20870243d75a19b672af621b133065f1abc4f8d5";
+  private static final String RELEASE = "0.2.0";
+  private static final String LOOP = "loop file";
+  private static final String THROUGHPUT = "%,.0f MiB/s";
+  private static final String RATE = "%,.0f/s";
+  private static final Target NONE = new Target.None();
+
+  private static final List<Workload> ON_HOST =
       List.of(
-          new Workload("write", "sequential write, new blocks", "%,.0f MiB/s"),
-          new Workload("overwrite", "sequential write, mapped blocks", "%,.0f MiB/s"),
-          new Workload("read", "sequential read", "%,.0f MiB/s"),
-          new Workload("random-read", "4 KiB random read", "%,.0f/s"),
-          new Workload("append", "4 KiB flushed append", "%,.0f/s"),
-          new Workload("pgbench", "pgbench, 4 clients", "%,.0f/s"));
+          new Workload("write", "write 512 MiB and sync", THROUGHPUT, Map.of(LOOP, 0.7)),
+          new Workload("unpack", "unpack a source tree and sync", RATE, Map.of(LOOP, 0.8)),
+          new Workload("scattered", "scattered 4 KiB first writes", RATE, Map.of(LOOP, 0.3)),
+          new Workload("read", "sequential read", THROUGHPUT, Map.of()),
+          new Workload("append", "4 KiB flushed append", RATE, Map.of()));
+  private static final List<Workload> IN_GUEST =
+      List.of(
+          new Workload("direct-write", "1 MiB first writes", THROUGHPUT, Map.of(RELEASE, 2.5)),
+          new Workload("scattered", "4 KiB first writes", RATE, Map.of(RELEASE, 4.0)),
+          new Workload("cached-read", "1 MiB cached reads", THROUGHPUT, Map.of(RELEASE, 2.5)),
+          new Workload("cached-random-read", "4 KiB cached reads", RATE, Map.of(RELEASE, 2.0)));
 
   private final Path script;
   private final Machine machine;
-  private final Path ours;
-  private final Path theirs;
+  private final Path directory;
+  private final String path;
 
-  private record Workload(String step, String title, String format) {}
+  /// This build is the first.
+  private final List<Candidate> candidates;
+
+  private final List<BenchmarkResult> results = new ArrayList<>();
+
+  /// @param targets the least ratios, by the names of peers
+  private record Workload(String step, String title, String format, Map<String, Double> targets) {}
+
+  private record Candidate(String name, List<String> setup) {}
 
   private interface Machine {
     String run(List<String> command) throws IOException, InterruptedException;
   }
 
-  private MountedVolumeBenchmark(Path root, Machine machine, Path directory) {
+  private MountedVolumeBenchmark(
+      Path root, Machine machine, Path directory, String path, List<Candidate> candidates) {
     this.script = root.resolve("quality/benchmarks/mounted");
     this.machine = machine;
-    this.ours = directory.resolve("mounted-lumeo");
-    this.theirs = directory.resolve("mounted-peer");
+    this.directory = directory;
+    this.path = path;
+    this.candidates = candidates;
   }
 
   public static List<BenchmarkResult> run(Path root, Path scratch)
       throws IOException, InterruptedException {
     // PostgreSQL runs as its own user.
     Files.setPosixFilePermissions(scratch, PosixFilePermissions.fromString("rwx--x--x"));
-    var onHost = new MountedVolumeBenchmark(root, BenchmarkSubprocess::run, scratch);
-    var results = new ArrayList<>(onHost.compare("mounted, %s : loop file", "up", "loop"));
-    results.addAll(inGuest(root, scratch));
+    var release =
+        BenchmarkSubprocess.run(
+                root.resolve("quality/rig/build-release").toString(), RELEASE_COMMIT)
+            .strip();
+    var candidates =
+        List.of(
+            new Candidate(
+                "this build", List.of("up", "lumeo", root.resolve("bin/lumeo").toString())),
+            new Candidate(RELEASE, List.of("up", "lumeo", release)),
+            new Candidate(LOOP, List.of("up", "loop")));
+    var results = new ArrayList<>(inGuest(root, scratch, candidates));
+    results.addAll(
+        new MountedVolumeBenchmark(
+                root, BenchmarkSubprocess::run, scratch, "on the host", candidates)
+            .compare(ON_HOST, false));
     return results;
   }
 
-  private static List<BenchmarkResult> inGuest(Path root, Path scratch)
+  private static List<BenchmarkResult> inGuest(Path root, Path scratch, List<Candidate> common)
       throws IOException, InterruptedException {
-    var disks = List.of(disk(scratch, 4096), disk(scratch, 64), disk(scratch, 4096));
-    try (var guest = UserModeLinuxGuest.boot(disks)) {
+    var disks = List.of(disk(scratch, 16_384), disk(scratch, 64), disk(scratch, 4096));
+    try (var guest = UserModeLinuxGuest.boot(disks, 4096)) {
+      guest.loadLoop();
       guest.run("busybox", "ifconfig", "lo", "up").expectSuccess();
-      guest.run("mkfs.ext4", "-q", "-E", "lazy_itable_init=0", guest.disk(0)).expectSuccess();
+      guest
+          .run("mkfs.ext4", "-q", "-N", "4096", "-E", "lazy_itable_init=0", guest.disk(0))
+          .expectSuccess();
       guest.run("mount", guest.disk(0), "/mnt").expectSuccess();
       Machine machine = command -> guest.run(command.toArray()).expectSuccess().stdout();
-      return new MountedVolumeBenchmark(root, machine, Path.of("/mnt"))
-          .compare("mounted in a guest, %s : dm-thin", "up", "thin", guest.disk(1), guest.disk(2));
+      var candidates = new ArrayList<>(common);
+      candidates.add(new Candidate("dm-thin", List.of("up", "thin", guest.disk(1), guest.disk(2))));
+      return new MountedVolumeBenchmark(root, machine, Path.of("/mnt"), "kernel NBD", candidates)
+          .compare(IN_GUEST, true);
     }
   }
 
@@ -81,41 +125,88 @@ public final class MountedVolumeBenchmark {
     return path;
   }
 
-  private List<BenchmarkResult> compare(String titleFormat, String... peerSetup)
+  private List<BenchmarkResult> compare(List<Workload> workloads, boolean isDirect)
       throws IOException, InterruptedException {
     try {
-      step(ours, "up", "lumeo");
-      step(theirs, peerSetup);
-      var results = new ArrayList<BenchmarkResult>();
-      for (var workload : WORKLOADS) {
-        results.add(measure(titleFormat.formatted(workload.title()), workload));
+      for (var candidate : candidates) {
+        step(candidate, candidate.setup.toArray(String[]::new));
+      }
+      for (var workload : workloads) {
+        measure(workload, SECONDS, WARM_UP_ROUNDS);
+        report(workload, measure(workload, SECONDS, ROUNDS));
+      }
+      measureDatabase();
+      for (var peer : candidates.subList(1, candidates.size())) {
+        step(peer, "down");
+      }
+      measureAlone(
+          "memory", "memory for each of 50 mounts", " MiB", isDirect ? new Target.AtMost(2) : NONE);
+      if (isDirect) {
+        measureAlone("growth", "slowest read during growth", " s", NONE);
+        measureAlone("restart", "pause after the server has restarted", " s", new Target.AtMost(3));
       }
       return results;
     } finally {
-      step(theirs, "down");
-      step(ours, "down");
-    }
-  }
-
-  private BenchmarkResult measure(String title, Workload workload)
-      throws IOException, InterruptedException {
-    var ourRates = new ArrayList<Double>();
-    var theirRates = new ArrayList<Double>();
-    for (int round = -WARM_UP_ROUNDS; round < ROUNDS; round++) {
-      double our = Double.parseDouble(step(ours, workload.step(), SECONDS));
-      double their = Double.parseDouble(step(theirs, workload.step(), SECONDS));
-      BenchmarkProgressLog.print("%-64s %,10.0f %,10.0f".formatted(title, our, their));
-      if (round >= 0) {
-        ourRates.add(our);
-        theirRates.add(their);
+      for (var candidate : candidates.reversed()) {
+        step(candidate, "down");
       }
     }
-    return BenchmarkResult.ratio(title, ourRates, theirRates, workload.format()::formatted, TARGET);
   }
 
-  private String step(Path directory, String... arguments)
+  /// Takes the mean, because the first round pays for most of the copies.
+  private void measureDatabase() throws IOException, InterruptedException {
+    var workload = new Workload("pgbench", "pgbench with a snapshot each minute", RATE, Map.of());
+    for (var candidate : candidates) {
+      step(candidate, "snapshot");
+    }
+    var rates = measure(workload, PGBENCH_SECONDS, ROUNDS);
+    rates.replaceAll(
+        (_, rounds) -> List.of(rounds.stream().mapToDouble(it -> it).average().orElseThrow()));
+    report(workload, rates);
+  }
+
+  private Map<Candidate, List<Double>> measure(Workload workload, String seconds, int rounds)
       throws IOException, InterruptedException {
-    var command = new ArrayList<>(List.of(script.toString(), directory.toString()));
+    var rates = new HashMap<Candidate, List<Double>>();
+    for (int round = 0; round < rounds; round++) {
+      var line = new StringBuilder("%-56s".formatted(path + ", " + workload.title));
+      for (var candidate : candidates) {
+        double rate = Double.parseDouble(step(candidate, workload.step, seconds));
+        rates.computeIfAbsent(candidate, _ -> new ArrayList<>()).add(rate);
+        line.append("%,10.0f".formatted(rate));
+      }
+      BenchmarkProgressLog.print(line.toString());
+    }
+    return rates;
+  }
+
+  private void report(Workload workload, Map<Candidate, List<Double>> rates) {
+    for (var peer : candidates.subList(1, candidates.size())) {
+      var least = workload.targets.get(peer.name);
+      results.add(
+          BenchmarkResult.ratio(
+              "%s, %s : %s".formatted(path, workload.title, peer.name),
+              Objects.requireNonNull(rates.get(candidates.getFirst())),
+              Objects.requireNonNull(rates.get(peer)),
+              workload.format::formatted,
+              least == null ? NONE : new Target.AtLeast(least)));
+    }
+  }
+
+  private void measureAlone(String step, String title, String unit, Target target)
+      throws IOException, InterruptedException {
+    double value = Double.parseDouble(step(candidates.getFirst(), step));
+    results.add(new BenchmarkResult(path + ", " + title, "once", value, unit, target));
+    BenchmarkProgressLog.print(results.getLast().row());
+  }
+
+  private String step(Candidate candidate, String... arguments)
+      throws IOException, InterruptedException {
+    var command =
+        new ArrayList<>(
+            List.of(
+                script.toString(),
+                directory.resolve("mounted-" + candidates.indexOf(candidate)).toString()));
     command.addAll(List.of(arguments));
     return machine.run(command);
   }

@@ -56,6 +56,9 @@ public record BenchmarkReport(Path docs) {
     for (var chart : CHARTS) {
       page.append(writeChart(chart, current));
     }
+    runs.stream()
+        .filter(run -> run.part().equals("mounted"))
+        .forEach(run -> page.append(table("Mounted volumes", run)));
     page.append(index("All parts measured with this build", current));
     page.append(
         index(
@@ -75,6 +78,18 @@ public record BenchmarkReport(Path docs) {
     Files.writeString(file, chart.svg(run));
     return "\n## %1$s\n\n![%1$s](%2$s)\n\nMeasured on %3$s; %4$s.\n"
         .formatted(chart.title(), chart.file(), run.date(), run.environment());
+  }
+
+  /// For a part with several peers.
+  private static String table(String title, BenchmarkRun run) {
+    var table =
+        new StringBuilder(
+            "\n## %s\n\nMeasured with build %s on %s; %s.\n\n"
+                .formatted(title, run.build(), run.date(), run.environment()));
+    table.append(
+        "| measurement : peer | medians | result | target | |\n| --- | --- | --- | --- | --- |\n");
+    run.results().forEach(result -> table.append(result.row()).append('\n'));
+    return table.toString();
   }
 
   private static String index(String title, List<BenchmarkRun> runs) {
