@@ -3,6 +3,7 @@ package io.lumeo.thin;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.thin.MappingLogHeader.LoggedCommit;
+import java.io.Closeable;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -54,8 +55,14 @@ final class MappingLog {
     file.write(MappingLogHeader.BYTES, started.ring); // erases old records, and allocates the file
     committed = new LoggedCommit(LoggedCommit.hash(metadata), committed.position());
     pending = committed;
-    writeHeader(started);
-    file.flush(); // so that a lost cache is noticed
+    try {
+      writeHeader(started);
+      file.flush(); // so that a lost cache is noticed
+    } catch (IOException e) {
+      try (Closeable _ = () -> MappingLogHeader.markUnused(file)) {
+        throw e;
+      }
+    }
     open = started;
   }
 

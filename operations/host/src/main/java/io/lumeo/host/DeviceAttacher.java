@@ -53,6 +53,7 @@ public final class DeviceAttacher {
           Duration.ofSeconds(10));
 
   public static final String DETACHED = "it was detached by force; unmount it on this host";
+  static final String ABORTED = "it was disconnected from its server";
   static final String PROXY_EXITED = "its qemu-storage-daemon has exited";
 
   private static final Logger LOG = System.getLogger(DeviceAttacher.class.getName());
@@ -208,7 +209,7 @@ public final class DeviceAttacher {
       return Optional.of(PROXY_EXITED);
     }
     if (isAborted(attachment)) {
-      return Optional.of("it was disconnected from its server");
+      return Optional.of(ABORTED);
     }
     // The proxy's connection may work although a new one fails, as during a DNS outage.
     var problem = attachment.source().serverProblem();

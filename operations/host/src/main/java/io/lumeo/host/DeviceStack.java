@@ -3,6 +3,7 @@ package io.lumeo.host;
 import io.lumeo.block.StorageException;
 import io.lumeo.filesystem.FileSystemCommands;
 import io.lumeo.host.kernel.KernelDevices;
+import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.client.LocalNbdExport;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,6 +21,8 @@ import java.util.stream.Stream;
 ///
 /// @param directory the attachment's, which also names its devices in sysfs
 record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
+  private static final System.Logger LOG = System.getLogger(DeviceStack.class.getName());
+
   /// A fact that is stored as an empty file, because a running 0.2.0 would reject another field in
   /// the record.
   enum Flag {
@@ -59,7 +62,7 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
   }
 
   Optional<Path> transport(Map<String, Path> devices) {
-    return Stream.of(directory, proxy().file())
+    return Stream.of(directory, directory.resolve(Flag.DIRECT.file), proxy().file())
         .map(backend -> devices.get(backend.toString()))
         .filter(Objects::nonNull)
         .findFirst();
@@ -70,7 +73,9 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
     var source = attachment.source();
     boolean hasNbd = host.kernel.enableNbd();
     var decryption = attachment.decryption();
+    // The kernel finds no partitions on a mapped device.
     if (decryption != null
+        && attachment.purpose() != Attachment.Purpose.DEVICE
         && decryption.range() == null
         && !source.readOnly()
         && host.kernel.enableCrypt()) {
@@ -113,13 +118,13 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
       proxy().resize(attachment, transportBytes);
       host.await(
           () -> Files.size(proxy().file()) >= transportBytes); // FUSE caches the size for a second
-      host.kernel.grow(transport, directory.toString());
+      host.kernel.grow(transport, transportName());
     } else {
       if (!has(Flag.DIRECT)) {
         proxy().kill(); // the size of QEMU's export is fixed
         resume();
       }
-      host.kernel.growNbd(transport, export(), directory.toString());
+      host.kernel.growNbd(transport, export(), transportName());
     }
     if (has(Flag.DM_CRYPT)) {
       host.kernel.grow(crypt().orElseThrow(this::gone), cryptName());
@@ -131,7 +136,7 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
     if (has(Flag.DM_CRYPT)) {
       host.kernel.removeOnClose(top, cryptName());
     } else {
-      host.kernel.removeOnClose(top, directory.toString());
+      host.kernel.removeOnClose(top, transportName());
       set(Flag.RELEASING);
     }
   }
@@ -152,6 +157,11 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
       }
     }
     var transport = transport().orElse(null);
+    if (transport != null
+        && has(Flag.DIRECT)
+        && attachment.purpose() == Attachment.Purpose.DEVICE) {
+      flush(transport);
+    }
     if (transport != null && !release(transport)) {
       set(Flag.RELEASING);
       throw stillOpen(transport);
@@ -161,8 +171,12 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
   /// Fails all pending and future I/O.
   void abort() throws IOException {
     var transport = transport();
+    if (transport.isPresent() && has(Flag.DIRECT)) {
+      set(Flag.ABORTED); // first, or the daemon would reconnect it
+      closeAtServer();
+    }
     if (transport.filter(KernelDevices::isNbd).isPresent()) {
-      host.kernel.disconnect(transport.get());
+      disconnect(transport.get());
       set(Flag.RELEASING);
     }
     if (transport.isPresent()) {
@@ -188,7 +202,7 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
       set(Flag.RESUMING);
       proxy().kill(); // an interrupted start may have left one without an export
       proxy().startNbd(attachment);
-      host.kernel.reconnect(transport().orElseThrow(this::gone), export(), directory.toString());
+      host.kernel.reconnect(transport().orElseThrow(this::gone), export(), transportName());
       Files.delete(directory.resolve(Flag.RESUMING.file));
     }
     return !has(Flag.ABORTED) && !hasLostProxy();
@@ -197,9 +211,13 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
   /// Offers a direct attachment a new connection, which the kernel takes only if its own is dead.
   /// Takes no lock, because the holder of one may be waiting for I/O.
   void reconnect() throws IOException {
-    var transport = has(Flag.DIRECT) && !has(Flag.ABORTED) ? transport().orElse(null) : null;
-    if (transport != null) {
-      host.kernel.reconnect(transport, export(), directory.toString());
+    var transport = has(Flag.DIRECT) ? transport().orElse(null) : null;
+    if (transport != null && !has(Flag.ABORTED)) {
+      host.kernel.reconnect(transport, export(), transportName());
+    }
+    // An abort may have been interrupted, or overtaken by the new connection.
+    if (transport != null && has(Flag.ABORTED)) {
+      disconnect(transport);
     }
   }
 
@@ -217,7 +235,7 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
   private Path connect(boolean hasNbd, boolean readOnly, boolean withPartitions)
       throws IOException {
     return hasNbd
-        ? host.kernel.createNbd(export(), directory.toString(), readOnly)
+        ? host.kernel.createNbd(export(), transportName(), readOnly)
         : host.kernel.createLoop(proxy().file(), readOnly, withPartitions);
   }
 
@@ -225,10 +243,47 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
   private boolean release(Path device) throws IOException {
     try (var _ = host.kernel.pin(device)) {
       if (transport().isPresent() && !has(Flag.RELEASING)) {
-        host.kernel.removeOnClose(device, directory.toString());
+        host.kernel.removeOnClose(device, transportName());
       }
     }
     return host.await(() -> transport().isEmpty());
+  }
+
+  /// A file system flushes when it is unmounted, and a proxy when it exits. A failure must not keep
+  /// a fenced device attached.
+  private void flush(Path transport) {
+    try {
+      if (!has(Flag.ABORTED) && attachment.source().serverProblem().isEmpty()) {
+        host.kernel.flush(transport);
+      }
+    } catch (IOException e) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "the last writes to {0} may be lost: {1}",
+          attachment.displayName(),
+          e.getMessage());
+    }
+  }
+
+  /// The kernel cannot disconnect while it is sending to a server that does not read.
+  private void closeAtServer() {
+    try {
+      var _ = host.services.request(attachment, NbdControlRequest.Operation.DISCONNECT);
+    } catch (IOException e) {
+      LOG.log(
+          System.Logger.Level.DEBUG,
+          "the server of {0} is gone: {1}",
+          attachment.displayName(),
+          e.getMessage());
+    }
+  }
+
+  private void disconnect(Path device) throws IOException {
+    try (var _ = host.kernel.pin(device)) {
+      if (transport().isPresent()) {
+        host.kernel.disconnect(device);
+      }
+    }
   }
 
   private LocalNbdExport export() {
@@ -247,6 +302,11 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
 
   private Optional<Path> crypt() throws IOException {
     return has(Flag.DM_CRYPT) ? top(host.kernel.byBackend()) : Optional.empty();
+  }
+
+  /// A running 0.2.0 does not find a direct one, to which it would add a proxy.
+  private String transportName() {
+    return (has(Flag.DIRECT) ? directory.resolve(Flag.DIRECT.file) : directory).toString();
   }
 
   private String cryptName() {

@@ -69,6 +69,10 @@ public record LocalAttachmentController(DeviceAttacher devices) implements Attac
     var problem = reachable.flatMap(tools::failure).or(first::failure).orElse(null);
     var state =
         FileSystemInfo.MountState.of(mounts.stream().allMatch(MountEntry::readOnly), problem);
+    if (problem == null && devices.isAborted(attachment)) {
+      problem = DeviceAttacher.ABORTED;
+      state = FileSystemInfo.MountState.FAILED;
+    }
     if (problem == null && isRoot && devices.hasLostProxy(attachment)) {
       problem = DeviceAttacher.PROXY_EXITED;
       state =

@@ -142,6 +142,15 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
     return Optional.ofNullable(mapped.get("lumeo-" + directory.getFileName()));
   }
 
+  private static Path directoryOf(String backend) {
+    return Path.of(backend.replaceFirst("/direct$", ""));
+  }
+
+  @Override
+  public void flush(Path device) throws IOException {
+    reachServer();
+  }
+
   private void step() throws IOException {
     if (stepsUntilFault-- == 0) {
       if (faultKills) {
@@ -209,9 +218,9 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
 
   @Override
   public Path createNbd(LocalNbdExport export, String name, boolean readOnly) throws IOException {
-    var path = create("/dev/nbd", Path.of(name));
+    var path = create("/dev/nbd", directoryOf(name));
     device(path).isDirect = !export.name().isEmpty();
-    assertThat(proxies.contains(Path.of(name)))
+    assertThat(proxies.contains(directoryOf(name)))
         .as("has a proxy")
         .isNotEqualTo(device(path).isDirect);
     return path;
@@ -274,11 +283,11 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
     if (!isGranted) {
       throw new StorageException.NotFound("no such export");
     }
-    assertThat(device(path)).isSameAs(devices.get(Path.of(name)));
+    assertThat(device(path)).isSameAs(devices.get(directoryOf(name)));
     if (device(path).isAborted) {
       throw new StorageException.Failed("not configured");
     }
-    device(path).isConnected = device(path).isDirect || proxies.contains(Path.of(name));
+    device(path).isConnected = device(path).isDirect || proxies.contains(directoryOf(name));
   }
 
   @Override
@@ -292,7 +301,7 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
   @Override
   public void removeOnClose(Path path, String name) throws IOException {
     step();
-    assertThat(device(path)).isSameAs(mapped.getOrDefault(name, devices.get(Path.of(name))));
+    assertThat(device(path)).isSameAs(mapped.getOrDefault(name, devices.get(directoryOf(name))));
     device(path).isRemovedOnClose = true;
   }
 

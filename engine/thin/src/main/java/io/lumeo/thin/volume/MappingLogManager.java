@@ -69,7 +69,9 @@ final class MappingLogManager implements Closeable {
   void start() throws IOException {
     try (var _ = volumes.registry.lock()) {
       isWanted = true;
-      if (started == null && !isSuspended && volumes.registry.isIntact()) {
+      if (!volumes.registry.isIntact()) {
+        stop(); // before a client whose writes were reverted can reconnect
+      } else if (started == null && !isSuspended) {
         started = tryStart();
       }
     }
@@ -79,18 +81,7 @@ final class MappingLogManager implements Closeable {
   void suspend() {
     try (var _ = volumes.registry.lock()) {
       isSuspended = true;
-      try (var log = started) {
-        started = null;
-        if (log != null) {
-          volumes.pool.stopLog();
-        }
-      } catch (IOException e) {
-        LOG.log(
-            Level.WARNING,
-            "detaching the mounts and guests of this host, which may have lost unflushed writes: {0}",
-            e.getMessage());
-        withoutClients(volumes.catalog).forEach(volumes.catalog::setHoldersInMemory);
-      }
+      stop();
     }
   }
 
@@ -108,6 +99,21 @@ final class MappingLogManager implements Closeable {
     isSuspended = true;
     if (started != null) {
       started.close();
+    }
+  }
+
+  private void stop() {
+    try (var log = started) {
+      started = null;
+      if (log != null) {
+        volumes.pool.stopLog();
+      }
+    } catch (IOException e) {
+      LOG.log(
+          Level.WARNING,
+          "detaching the mounts and guests of this host, which may have lost unflushed writes: {0}",
+          e.getMessage());
+      withoutClients(volumes.catalog).forEach(volumes.catalog::setHoldersInMemory);
     }
   }
 

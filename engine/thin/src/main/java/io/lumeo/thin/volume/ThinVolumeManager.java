@@ -172,6 +172,15 @@ public final class ThinVolumeManager implements Closeable {
     }
   }
 
+  /// Replays the mapping log of a killed server, if there is one. [#openReadOnly] cannot.
+  ///
+  /// @throws IOException if the pool cannot be opened for writing
+  public static void replayLog(PoolFiles files) throws IOException {
+    if (MappingLogFile.isPending(files)) {
+      openWithoutReclaim(files).close();
+    }
+  }
+
   static ThinVolumeManager open(PoolFiles files, @Nullable PoolOptions options, PoolClock clock)
       throws IOException {
     return open(files, options, clock, PoolProgressMonitor.NONE);

@@ -27,6 +27,7 @@ import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
@@ -75,7 +76,7 @@ import org.jspecify.annotations.Nullable;
 /// Opening writes nothing; the first change repairs the file.
 ///
 /// The last line may be `closed` with a [PoolShutdownRecord]. It is not part of the journal: the
-/// next change or commit truncates it.
+/// next change or commit overwrites it. Spaces after the last line are padding.
 ///
 /// Not thread-safe: [ThinVolumeManager] synchronizes access. Only [#removeShutdownRecord],
 /// [#holders] and [#uuid(ThinVolume)] are called without its lock.
@@ -171,7 +172,7 @@ public final class VolumeCatalog implements Closeable {
   /// The file offset of the next record.
   private long end;
 
-  /// The offset up to which the file is known to be allocated. A truncation frees the reserve.
+  /// The offset up to which the file is known to be allocated.
   private long reservedEnd;
 
   /// Whether appending is unsafe: the file is missing, has a damaged line in the middle, or a
@@ -228,6 +229,11 @@ public final class VolumeCatalog implements Closeable {
     int damaged = 0;
     for (int begin = 0, next; begin < content.length; begin = next) {
       int stop = endOfLine(content, begin);
+      if (begin > 0
+          && stop == content.length
+          && new String(content, begin, stop - begin, StandardCharsets.UTF_8).isBlank()) {
+        break;
+      }
       next = stop + 1;
       shutdownRecord = null; // valid only as the last line
       if (stop == content.length || !hasValidChecksum(content, begin, stop)) {
@@ -615,8 +621,7 @@ public final class VolumeCatalog implements Closeable {
     replaceTail(bytes);
   }
 
-  /// Truncates the shutdown record before a commit makes it stale. Needs no disk space.
-  /// Thread-safe.
+  /// Erases the shutdown record before a commit makes it stale. Needs no disk space. Thread-safe.
   ///
   /// A failure does not stop the commit, which invalidates the record just as a kernel commit
   /// would.
@@ -643,12 +648,9 @@ public final class VolumeCatalog implements Closeable {
     runUninterruptibly(() -> {
       try (var dir = TrustedDirectory.openParentOf(file);
           var to = dir.openFile(fileName(), StandardOpenOption.WRITE)) {
-        to.truncate(end);
-        writeFully(to, bytes, end);
-        to.force(false);
+        writeTail(to, bytes);
       }
     });
-    reservedEnd = 0;
     var _ = tryReserve();
   }
 
@@ -732,12 +734,7 @@ public final class VolumeCatalog implements Closeable {
     }
     needsRewrite = true;
     try {
-      if (to.size() > end) {
-        reservedEnd = 0;
-        to.truncate(end);
-      }
-      writeFully(to, bytes, end);
-      to.force(false);
+      writeTail(to, bytes);
     } catch (IOException e) {
       try {
         to.truncate(end);
@@ -748,6 +745,14 @@ public final class VolumeCatalog implements Closeable {
     }
     end += bytes.length;
     needsRewrite = false;
+  }
+
+  /// Overwrites the rest of the file with spaces, because a truncation would free the reserve.
+  private void writeTail(FileChannel to, byte[] bytes) throws IOException {
+    var padded = Arrays.copyOf(bytes, (int) Math.max(bytes.length, to.size() - end));
+    Arrays.fill(padded, bytes.length, padded.length, (byte) ' ');
+    writeFully(to, padded, end);
+    to.force(false);
   }
 
   private static void writeFully(FileChannel channel, byte[] bytes, long position)

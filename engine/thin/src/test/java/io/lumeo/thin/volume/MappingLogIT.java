@@ -107,6 +107,8 @@ class MappingLogIT {
 
     assertThatThrownBy(() -> device.read(0, bytes(0, 512)))
         .hasMessageContaining("lost completed writes");
+    volumes.openReconnecting(device.id()).close();
+    assertThat(volumes.holders().get(device.id()).entries()).isEmpty();
     kill();
     expect(1, false);
   }
@@ -133,6 +135,8 @@ class MappingLogIT {
     try (var readOnly = ThinVolumeManager.openReadOnly(files)) {
       assertThat(readOnly.holders().get(device.id()).entries()).isEmpty();
     }
+    ThinVolumeManager.replayLog(files);
+    assertThat(MappingLogFile.isPending(files)).isFalse();
 
     expect(2, true);
   }

@@ -223,12 +223,9 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
     closeChannel();
     client = null;
     var served = processor;
-    var held = exports.connection();
     exports.leave(served != null && served.hasDisconnectRequest());
-    try (var _ = session.export()) {
-      if (held != null) {
-        held.flushIfReleased();
-      }
+    try {
+      session.export().close();
     } catch (IOException e) {
       LOG.log(Level.WARNING, "Closing export \"" + session.exportName() + "\" failed", e);
     }

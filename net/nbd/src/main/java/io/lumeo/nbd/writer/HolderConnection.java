@@ -162,15 +162,6 @@ public final class HolderConnection implements BlockDevice {
     onClose.run();
   }
 
-  /// Flushes the writes of an attachment that has ended. The kernel does not when it disconnects.
-  ///
-  /// @throws IOException if they may be lost
-  public void flushIfReleased() throws IOException {
-    if (hasDisconnected && isAdmitted && !isGuest && !holder.isEmpty()) {
-      device.flush();
-    }
-  }
-
   String holder() {
     return holder;
   }

@@ -112,13 +112,11 @@ public final class HolderRegistry implements AutoCloseable {
     apply(uuid, holders -> holders.release(it -> it.id().equals(id) && peer.owns(it)));
   }
 
-  /// Closes the connections of one of a peer's attachments.
-  ///
-  /// @throws IOException if the store is unreachable
-  public void disconnect(String uuid, String id, NbdPeer peer) throws IOException {
+  /// Closes the connections of one of a peer's attachments, even if the store is unreachable.
+  public void disconnect(String uuid, String id, NbdPeer peer) {
     var arbiter = arbiters.get(uuid);
-    if (arbiter != null && store.read(uuid).find(id).filter(peer::owns).isPresent()) {
-      arbiter.disconnect(id);
+    if (arbiter != null) {
+      arbiter.disconnect(id, peer);
     }
   }
 

@@ -294,9 +294,11 @@ final class VolumeArbiter {
     }
   }
 
-  void disconnect(String holder) {
+  void disconnect(String holder, NbdPeer peer) {
     connections.stream()
         .filter(it -> it.holder().equals(holder))
+        .filter(
+            it -> known.orNewer(it.export.holders()).find(holder).filter(peer::owns).isPresent())
         .forEach(it -> it.peer.disconnect().run());
   }
 

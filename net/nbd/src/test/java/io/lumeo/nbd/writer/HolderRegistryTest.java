@@ -152,6 +152,19 @@ class HolderRegistryTest {
   }
 
   @Test
+  void onlyItsOwnerDisconnectsAnAttachment() throws IOException {
+    attach("id", "one", Access.WRITER);
+    try (var _ = connect("one", "#id")) {
+      registry.disconnect(
+          VOLUME, "id", new NbdPeer("database", "one", NbdPeer.Trust.REMOTE, null, null, () -> {}));
+      assertThat(disconnected).isEmpty();
+
+      registry.disconnect(VOLUME, "id", peer("one"));
+      assertThat(disconnected).containsExactly("one");
+    }
+  }
+
+  @Test
   void rebootedMachineReplacesItsAttachmentButACloneDoesNot() throws IOException {
     attach("first", "one", Access.WRITER);
 

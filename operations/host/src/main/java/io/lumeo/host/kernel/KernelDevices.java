@@ -94,6 +94,11 @@ public interface KernelDevices {
   /// @throws IOException if the device is gone
   void removeOnClose(Path device, String name) throws IOException;
 
+  /// Makes a device's completed writes durable.
+  ///
+  /// @throws IOException if they may be lost
+  void flush(Path device) throws IOException;
+
   /// Opens a device if it exists, so that its number cannot pass to another volume.
   Closeable pin(Path device);
 

@@ -11,6 +11,7 @@ import io.lumeo.nbd.client.LocalNbdExport;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -113,6 +114,11 @@ public record LinuxKernelDevices(ExternalToolRunner tools) implements KernelDevi
     try (var connection = ServerCalls.withTimeout(export::connectForKernel)) {
       device = kernelClient().connect(connection, name, readOnly);
     }
+    setResendTimer(device);
+    return device;
+  }
+
+  private static void setResendTimer(Path device) {
     try {
       Files.writeString(
           SysfsBlockDevice.of(device).directory().resolve("queue/io_timeout"), RESEND_MILLIS);
@@ -123,7 +129,6 @@ public record LinuxKernelDevices(ExternalToolRunner tools) implements KernelDevi
           device,
           e.getMessage());
     }
-    return device;
   }
 
   @Override
@@ -153,6 +158,8 @@ public record LinuxKernelDevices(ExternalToolRunner tools) implements KernelDevi
       var client = kernelClient();
       client.reconnect(device, connection, name);
       if (connection.sizeBytes() > SysfsBlockDevice.of(device).sizeBytes()) {
+        // Both wait for the requests in flight, but a resize keeps reconnections out meanwhile.
+        setResendTimer(device);
         client.resize(device, connection.sizeBytes(), name);
       }
     }
@@ -175,6 +182,13 @@ public record LinuxKernelDevices(ExternalToolRunner tools) implements KernelDevi
   @Override
   public void disconnect(Path device) throws IOException {
     kernelClient().disconnect(device);
+  }
+
+  @Override
+  public void flush(Path device) throws IOException {
+    try (var channel = FileChannel.open(device)) {
+      channel.force(false);
+    }
   }
 
   @Override

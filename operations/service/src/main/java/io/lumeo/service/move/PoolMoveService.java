@@ -310,6 +310,13 @@ public record PoolMoveService(LocalServiceContext context) {
   private PoolDirectoryMove.CopiedPool moveUnserved(
       Path source, Path target, @Nullable Long bytesPerSecond, ProgressMonitor progress)
       throws StorageSystemException, IOException {
+    try {
+      ThinVolumeManager.replayLog(PoolFiles.in(source));
+    } catch (IOException e) {
+      context.warn(
+          "the killed server's unflushed writes are not moved, so its mounts and guests will get errors: "
+              + e.getMessage());
+    }
     PoolDirectoryMove.CopiedPool copied;
     try (var pool =
             PoolLockWaiter.await(() -> ThinVolumeManager.openReadOnly(PoolFiles.in(source)));
