@@ -1034,7 +1034,7 @@ class ThinVolumeManagerTest {
     try (var catalog = VolumeCatalog.open(files.catalog())) {
       catalog.removeShutdownRecord();
     }
-    var lines = Files.readAllLines(files.catalog());
+    var lines = Files.readString(files.catalog()).strip().lines().toList();
     Files.write(files.catalog(), lines.subList(0, lines.size() - 1));
   }
 

@@ -274,7 +274,7 @@ class VolumeCatalogTest {
   }
 
   @Test
-  void shutdownRecordIsNotCountedAndIsTruncatedByTheNextChange() throws IOException {
+  void shutdownRecordIsNotCountedAndIsErasedByTheNextChange() throws IOException {
     var note = new PoolShutdownRecord(5, 6, Map.of(5L, -1, 6L, 7));
     String journal;
     try (var catalog = open()) {
@@ -289,13 +289,13 @@ class VolumeCatalogTest {
       assertThat(catalog.changeCount()).isOne();
       assertThat(catalog.isShutdownRecordDue()).isFalse();
       catalog.removeShutdownRecord();
-      assertThat(file).content().isEqualTo(journal);
+      assertThat(file).content().isEqualToNormalizingWhitespace(journal).hasSameSizeAs(noted);
       catalog.writeShutdownRecord(note);
     }
     try (var catalog = open()) {
       catalog.drop(List.of(new ThinDeviceId(1)));
       catalog.removeShutdownRecord();
-      assertThat(file).content().isEqualTo(journal + line("drop 1"));
+      assertThat(file).content().isEqualToNormalizingWhitespace(journal + line("drop 1"));
     }
     for (var more : List.of(line("drop 1"), "cut")) {
       Files.writeString(file, noted + more);
