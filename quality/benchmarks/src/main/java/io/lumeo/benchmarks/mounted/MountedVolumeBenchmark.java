@@ -10,6 +10,7 @@ import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -21,7 +22,7 @@ import java.util.Objects;
 /// `quality/benchmarks/mounted`. Needs root.
 public final class MountedVolumeBenchmark {
   private static final boolean SMOKE = Boolean.getBoolean("smoke");
-  private static final int WARM_UP_ROUNDS = SMOKE ? 0 : 1;
+  private static final int WARM_UP_ROUNDS = SMOKE ? 0 : 2;
   private static final int ROUNDS = SMOKE ? 1 : 3;
   private static final String SECONDS = SMOKE ? "1" : "2";
 
@@ -109,7 +110,12 @@ public final class MountedVolumeBenchmark {
           .run("mkfs.ext4", "-q", "-N", "4096", "-E", "lazy_itable_init=0", guest.disk(0))
           .expectSuccess();
       guest.run("mount", guest.disk(0), "/mnt").expectSuccess();
-      Machine machine = command -> guest.run(command.toArray()).expectSuccess().stdout();
+      Machine machine =
+          command ->
+              guest
+                  .shell("'" + String.join("' '", command) + "'", Duration.ofMinutes(30))
+                  .expectSuccess()
+                  .stdout();
       var candidates = new ArrayList<>(common);
       candidates.add(new Candidate("dm-thin", List.of("up", "thin", guest.disk(1), guest.disk(2))));
       return new MountedVolumeBenchmark(root, machine, Path.of("/mnt"), "kernel NBD", candidates)

@@ -108,7 +108,7 @@ class MountByNbdClientIT {
         kill -KILL "$(cat up.pid)"; rm pool/nbd.sock
         nbdkit --unix pool/nbd.sock --pidfile /run/nbdkit.pid --filter=log memory 1G logfile=/run/nbdkit.log
         until grep -q 'is not Lumeo' lumeo-host/*.log; do sleep 1; done
-        [ "$(grep -Ec 'Read|Write' nbdkit.log)" = 0 ]
+        [ "$(grep -Ewc 'Read|Write' nbdkit.log)" = 0 ]
         kill "$(cat nbdkit.pid)"; rm -f pool/nbd.sock
         sh up
         """);
