@@ -49,6 +49,8 @@ public final class AttachmentEncryption {
 
   /// The layer that decrypts.
   interface KeyConsumer {
+    /// Starts to decrypt.
+    ///
     /// @throws StorageException.Denied if the key is wrong
     void open(String keyFile) throws IOException;
   }

@@ -104,7 +104,7 @@ class LayersTest {
                       "storage",
                       "copies",
                       "thin")),
-              entry("nbd", Set.of("block")),
+              entry("nbd", Set.of("block", "block.linux")),
               entry("grpc", Set.of()),
               entry(
                   "plugins",

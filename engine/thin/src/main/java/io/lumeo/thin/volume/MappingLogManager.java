@@ -51,13 +51,13 @@ final class MappingLogManager implements Closeable {
         long changes = new MappingLogReplayer(log, metadata, data, options).replay();
         LOG.log(Level.DEBUG, "replayed {0} changes from {1}", changes, files.mappingLog());
       } catch (IOException e) {
-        var changed = withoutClients(catalog);
+
         LOG.log(
-            changed.isEmpty() ? Level.DEBUG : Level.WARNING,
-            "cannot replay {0}: {1}. Unflushed writes may be lost, so the mounts and guests of this host get errors; mount or start them again",
+            Level.WARNING,
+            "cannot replay {0}: {1}. Unflushed writes may be lost, so any mounts and guests that are left from before get errors; mount or start them again",
             files.mappingLog(),
             e.getMessage());
-        for (var entry : changed.entrySet()) {
+        for (var entry : withoutClients(catalog).entrySet()) {
           catalog.setHolders(entry.getKey(), entry.getValue());
         }
       }

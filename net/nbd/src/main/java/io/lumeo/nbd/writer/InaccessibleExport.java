@@ -66,7 +66,7 @@ public record InaccessibleExport(String name, String description, long sizeBytes
 
   private StorageException failure() {
     return new StorageException.Failed(
-        "'%s' was detached by force, taken over or rolled back; stop this client, and see the volume's holders"
+        "'%s' was detached by force, taken over or rolled back, or has lost unflushed writes; stop this client, and see the volume's holders and the server's log"
             .formatted(name));
   }
 }
