@@ -160,7 +160,10 @@ public final class MountTable {
   ///
   /// @throws IOException if the device does not exist
   public List<MountEntry> of(Path device) throws IOException {
-    return of(SysfsBlockDevice.of(device).number(), List.of(device.toString()));
+    var disk = SysfsBlockDevice.of(device);
+    return of(
+        disk.number(),
+        Stream.concat(Stream.of(device.toString()), disk.mapperPath().stream()).toList());
   }
 
   /// The mounts of an array, each after its children in case the list is a tree after all.

@@ -54,6 +54,13 @@ public record SysfsBlockDevice(Path directory) {
         : Optional.empty();
   }
 
+  /// The path in `/dev/mapper`, which `mount` records instead of `/dev/dm-N`.
+  Optional<String> mapperPath() throws IOException {
+    return Files.exists(directory.resolve("dm"))
+        ? Optional.of("/dev/mapper/" + attribute("dm/name"))
+        : Optional.empty();
+  }
+
   /// Blocks until the device has had requests in flight for this long without completing any. The
   /// fields are those of the kernel's `Documentation/block/stat.rst`.
   ///
