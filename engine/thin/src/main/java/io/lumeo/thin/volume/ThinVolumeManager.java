@@ -244,8 +244,8 @@ public final class ThinVolumeManager implements Closeable {
       var effective = options == null ? catalog.options() : options;
       MappingLogManager.recover(files, metadata, data, catalog, effective);
       if (!effective.readOnly() && catalog.shutdownRecord() == null) {
-        metadata
-            .flush(); // a killed process may have written its last superblock, but not flushed it
+        // A killed process may have written its last superblock, but not flushed it.
+        metadata.flush();
       }
       var pool = register(opened, ThinPool.open(metadata, data, effective, clock));
       if (!pool.options().readOnly()) {

@@ -2,11 +2,14 @@ package io.lumeo.compatibility.pool;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.cluster.node.ClusterAdminDirectory;
+import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.rig.Launcher;
 import io.lumeo.testing.rig.UserModeLinuxGuest;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Function;
@@ -25,7 +28,7 @@ class MountByNbdClientIT {
 
   @TempDir private Path scratch;
 
-  private void serve(Function<List<Path>, UserModeLinuxGuest> kernel) {
+  private void boot(Function<List<Path>, UserModeLinuxGuest> kernel) {
     var disk = scratch.resolve("disk");
     ExternalTool.named("truncate").run("-s", "64M", disk).expectSuccess();
     guest = kernel.apply(List.of(disk));
@@ -40,6 +43,16 @@ class MountByNbdClientIT {
             LUMEO_JAVA_OPTIONS='%s' exec '%s' "$@"
             SCRIPT
             chmod +x /run/lumeo
+            """
+                .formatted(Launcher.IN_GUEST, Launcher.path()))
+        .expectSuccess();
+  }
+
+  private void serve(Function<List<Path>, UserModeLinuxGuest> kernel) {
+    boot(kernel);
+    guest
+        .shell(
+            """
             cat >/run/up <<'SCRIPT'
             rm -f /run/pool/server.json
             /run/lumeo up /run/pool --nbd unix --rest 0 --data-size 1G --volume-size 200M >/run/up.log 2>&1 &
@@ -50,8 +63,7 @@ class MountByNbdClientIT {
             echo $! >/run/up.pid
             SCRIPT
             sh /run/up
-            """
-                .formatted(Launcher.IN_GUEST, Launcher.path()))
+            """)
         .expectSuccess();
   }
 
@@ -95,6 +107,47 @@ class MountByNbdClientIT {
   void busyVolumeGrowsAndSurvivesItsServerOnAnOlderKernel() {
     serve(UserModeLinuxGuest::bootDebian12);
     growAndRestart();
+  }
+
+  @Test
+  @Nightly
+  void busyClusterVolumeGrowsAndSurvivesItsGateway() throws IOException {
+    var cluster = new ClusterAdminDirectory(scratch.resolve("c"));
+    LocalCluster.create(cluster, new LocalCluster.ClusterTopology(1, 1, 1, "127.0.0.1"))
+        .routeTo("gateway-1");
+    boot(disks -> UserModeLinuxGuest.boot(disks, 2048));
+    guest
+        .shell(
+            """
+            cd /run; cp -a '%s' pool
+            sed -i s/32G/512M/ pool/configs/datanode-1.json
+            for role in master datanode gateway; do
+              ./lumeo cluster $role -config pool/configs/$role-1.json >$role.log 2>&1 &
+              echo $! >$role.pid
+            done
+            until [ -S pool/nbd.sock ]; do
+              for role in master datanode gateway; do kill -0 "$(cat $role.pid)" || { cat $role.log; exit 1; }; done
+              sleep 1
+            done
+            """
+                .formatted(cluster.path()),
+            TestTimeouts.LONG_JOB)
+        .expectSuccess();
+    lumeo("volume create vol0 100M -O replicas=1");
+    lumeo("volume mount vol0 /mnt/vol0 --fs ext4");
+
+    underLoad(
+        """
+        lumeo volume resize vol0 200M
+        [ "$(df -m --output=size /mnt/vol0 | tail -n 1)" -gt 150 ]
+        head -c 65536 /dev/urandom >unflushed
+        dd if=unflushed of=/mnt/vol0/unflushed bs=64k oflag=direct
+        kill -KILL "$(cat gateway.pid)"
+        lumeo cluster gateway -config pool/configs/gateway-1.json >gateway.log 2>&1 &
+        dd if=/mnt/vol0/unflushed bs=64k iflag=direct | cmp - unflushed
+        dmesg | grep 'reconnected socket'
+        """);
+    lumeo("volume umount vol0");
   }
 
   /// The directory belongs to root, so only the handshake can tell that another program serves it.
