@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /// Manages buckets, which are the cluster's top-level directories with valid bucket names. A bucket
 /// exists while it contains files or is registered by a property. It is versioned if its directory
@@ -153,6 +154,7 @@ public final class BucketManager {
       throw noSuchBucket();
     }
     abortUploads(bucket);
+    configureCors(bucket, null);
     files.endVersioning(bucket);
     var switches = files.property(S3PropertyKeys.VERSIONING + bucket);
     if (switches.isPresent()) {
@@ -213,6 +215,22 @@ public final class BucketManager {
     files.apply(new ClusterFileChange.ConfigureLifecycle(bucket, config));
   }
 
+  Optional<CorsConfig> cors(String bucket) throws IOException {
+    var stored = files.property(S3PropertyKeys.CORS + bucket);
+    return stored.isPresent() ? Optional.of(CorsConfig.decode(stored.get())) : Optional.empty();
+  }
+
+  /// @param config null to remove it
+  void configureCors(String bucket, @Nullable CorsConfig config) throws IOException {
+    var stored = files.property(S3PropertyKeys.CORS + bucket);
+    if (stored.isPresent() || config != null) {
+      files.setProperty(
+          S3PropertyKeys.CORS + bucket,
+          stored.orElse(null),
+          config == null ? null : config.encode());
+    }
+  }
+
   private static BucketVersioning versioning(Optional<String> stored) {
     return stored.map(BucketVersioning::parse).orElse(BucketVersioning.ALWAYS);
   }
@@ -247,7 +265,15 @@ public final class BucketManager {
 
   private boolean hasFiles(String bucket) throws IOException {
     var scope = keepsVersions(bucket) ? Scope.VERSIONS : Scope.CURRENT;
-    return !files.list(new FileListingQuery(scope, bucket + "/", "", "", 0, 1)).files().isEmpty();
+    for (var query = new FileListingQuery(scope, bucket + "/", "", "", 0, 1).excludingTrash();
+        query != null; ) {
+      var page = files.list(query);
+      if (!page.files().isEmpty()) {
+        return true;
+      }
+      query = page.next();
+    }
+    return false;
   }
 
   static S3Exception noSuchBucket() {

@@ -137,6 +137,42 @@ final class BucketOperations {
     return S3Response.empty(204);
   }
 
+  S3Response cors(S3RequestContext call) throws IOException {
+    require(call);
+    return S3Response.of(
+        buckets
+            .cors(call.bucket())
+            .orElseThrow(
+                () -> Code.NO_SUCH_CORS_CONFIGURATION.exception("the bucket has no CORS rules"))
+            .toXml());
+  }
+
+  S3Response setCors(S3RequestContext call) throws IOException {
+    call.authorizedPath(UserRole.ADMINISTRATOR);
+    buckets.requireAndRegister(call.bucket());
+    buckets.configureCors(call.bucket(), CorsConfig.parse(call.xmlBody(CorsConfig.ROOT)));
+    return S3Response.empty(200);
+  }
+
+  S3Response deleteCors(S3RequestContext call) throws IOException {
+    call.authorizedPath(UserRole.ADMINISTRATOR);
+    buckets.require(call.bucket());
+    buckets.configureCors(call.bucket(), null);
+    return S3Response.empty(204);
+  }
+
+  /// Answers for a setting that no bucket can have.
+  S3Response notConfigured(S3RequestContext call, Code error) throws IOException {
+    require(call);
+    throw error.exception("the bucket has no such configuration");
+  }
+
+  /// Answers for a setting that always has S3's default.
+  S3Response fixedSetting(S3RequestContext call, XmlBuilder value) throws IOException {
+    require(call);
+    return S3Response.of(value);
+  }
+
   private void require(S3RequestContext call) throws IOException {
     call.requireBucketAccess(UserRole.VIEWER);
     buckets.require(call.bucket());

@@ -13,6 +13,7 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -37,6 +38,10 @@ final class ObjectMetadataMapper {
 
   private static final Pattern PRINTABLE = Pattern.compile("[\t -~]*");
 
+  private static final Pattern TEXT = Pattern.compile("[\t[^\\p{Cc}\\uFFFD]]*");
+  private static final Pattern FILE_NAME =
+      Pattern.compile("(?i);\\s*filename=(?:\"([^\"]*)\"|([^;]*))");
+
   private ObjectMetadataMapper() {}
 
   /// Extracts the metadata and tags to store from a request.
@@ -50,13 +55,12 @@ final class ObjectMetadataMapper {
     for (var header : request.headers().entrySet()) {
       var name = header.getKey();
       if (STANDARD_HEADERS.contains(name) || name.startsWith(USER_PREFIX)) {
-        if (!HeaderValidator.isHeaderName(name)
-            || !PRINTABLE.matcher(header.getValue()).matches()) {
+        if (!HeaderValidator.isHeaderName(name) || !TEXT.matcher(header.getValue()).matches()) {
           throw Code.INVALID_ARGUMENT.exception(
-              "metadata must be ASCII; encode other characters as in RFC 2047");
+              "metadata must have ASCII names, and UTF-8 values without control characters");
         }
         metadata.put(key(name), header.getValue());
-        bytes += name.length() + header.getValue().length();
+        bytes += name.length() + header.getValue().getBytes(UTF_8).length;
       }
     }
     if (bytes > MAX_BYTES) {
@@ -79,12 +83,29 @@ final class ObjectMetadataMapper {
       } else if (!HeaderValidator.isHeaderName(name)) {
         increment(headers, "x-amz-missing-meta");
       } else if (STANDARD_HEADERS.contains(name) || name.startsWith(USER_PREFIX)) {
-        headers.put(name, printable(value));
+        headers.put(name, headerValue(name, value));
       } else if (!isReserved(name)) {
         headers.put(USER_PREFIX + name, printable(value));
       }
     });
     return headers;
+  }
+
+  /// Encodes a file name as in RFC 6266, which browsers understand, and anything else with
+  /// [#printable].
+  static String headerValue(String name, String value) {
+    if (!name.equals("content-disposition") || PRINTABLE.matcher(value).matches()) {
+      return printable(value);
+    }
+    return printable(
+        FILE_NAME
+            .matcher(value)
+            .replaceFirst(found ->
+                value.contains("filename*=")
+                    ? ""
+                    : "; filename*=UTF-8''"
+                        + PercentEncoding.encode(
+                            Objects.requireNonNullElse(found.group(1), found.group(2)))));
   }
 
   /// Encodes a header value as in RFC 2047 unless it is printable ASCII.

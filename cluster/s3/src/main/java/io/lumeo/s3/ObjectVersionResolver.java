@@ -87,15 +87,20 @@ final class ObjectVersionResolver {
   }
 
   /// Returns the versions and delete markers with this ID, newest first. IDs are cluster-wide, so
-  /// the path must match too. Several can be `null` if some were in the trash, or if a write was
-  /// interrupted before it removed the previous one.
+  /// the path must match too. Several can be `null` if 0.2.0 has left some in the trash, or if a
+  /// write was interrupted before it removed the previous one.
   List<FileVersion> findById(BucketVersioning versioning, String path, String version)
       throws IOException {
     if (!version.equals(NULL)) {
-      return files.version(parseId(version)).filter(it -> it.path().equals(path)).stream().toList();
+      return files
+          .version(parseId(version))
+          .filter(it -> it.path().equals(path) && it.trashed() == null)
+          .stream()
+          .toList();
     }
     var found = new ArrayList<FileVersion>();
-    for (var query = FileListingQuery.of(FileListingQuery.Scope.VERSIONS, path, "");
+    for (var query =
+            FileListingQuery.of(FileListingQuery.Scope.VERSIONS, path, "").excludingTrash();
         query != null; ) {
       var page = files.list(query);
       page.files().stream()
@@ -153,7 +158,7 @@ final class ObjectVersionResolver {
     }
     buckets.require(bucket);
     var versioning = buckets.versioning(bucket);
-    if (found.isPresent() && !versioning.isOff()) {
+    if (found.isPresent() && !versioning.isOff() && found.get().trashed() == null) {
       throw new S3Exception(
           version == null ? Code.NO_SUCH_KEY : Code.METHOD_NOT_ALLOWED,
           "this version of the object is a delete marker",

@@ -9,15 +9,23 @@ import io.lumeo.cluster.protocol.files.S3ObjectMetadata;
 import io.lumeo.http.UserRole;
 import io.lumeo.s3.S3Exception.Code;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 
 /// Implements the S3 delete operations. Only administrators can delete versions, so a stolen
 /// operator key cannot destroy data while versioning is enabled.
 final class S3DeleteOperations {
   private static final int MAX_OBJECTS = 1000;
+
+  /// The masters commit concurrent changes together.
+  private static final int CONCURRENT_KEYS = 100;
 
   private final VersionedFileStore files;
   private final BucketManager buckets;
@@ -93,28 +101,54 @@ final class S3DeleteOperations {
     }
     boolean quiet = list.text("Quiet").orElse("").equals("true");
     var result = XmlBuilder.result("DeleteResult");
-    for (var object : objects) {
-      var target =
-          new DeleteTarget(
-              object.text("Key").orElse(""),
-              object.text("VersionId").orElse(null),
-              object.text("ETag").orElse(null),
-              object.text("Size").orElse(null),
-              object.text("LastModifiedTime").orElse(null));
+    var byKey =
+        objects.stream()
+            .map(object ->
+                new DeleteTarget(
+                    object.text("Key").orElse(""),
+                    object.text("VersionId").orElse(null),
+                    object.text("ETag").orElse(null),
+                    object.text("Size").orElse(null),
+                    object.text("LastModifiedTime").orElse(null)))
+            .collect(
+                Collectors.groupingBy(DeleteTarget::key, LinkedHashMap::new, Collectors.toList()));
+    try {
+      byKey.values().stream()
+          .gather(
+              Gatherers.mapConcurrent(
+                  CONCURRENT_KEYS, targets -> deleteInOrder(call, targets, versioning, quiet)))
+          .flatMap(List::stream)
+          .forEach(result::add);
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    }
+    return S3Response.of(result);
+  }
+
+  /// Returns the entries of the response.
+  private List<XmlBuilder> deleteInOrder(
+      S3RequestContext call,
+      List<DeleteTarget> targets,
+      BucketVersioning versioning,
+      boolean quiet) {
+    var entries = new ArrayList<XmlBuilder>();
+    for (var target : targets) {
       try {
         var marker = deleteAndLog(call, target, versioning).filter(FileVersion::deleteMarker);
         var deleted = entry("Deleted", target);
         marker.ifPresent(it ->
             deleted.add("DeleteMarker", true).add("DeleteMarkerVersionId", versioning.idOf(it)));
         if (!quiet) {
-          result.add(deleted);
+          entries.add(deleted);
         }
       } catch (S3Exception e) {
-        result.add(
+        entries.add(
             entry("Error", target).add("Code", e.code().text).add("Message", e.getMessage()));
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
       }
     }
-    return S3Response.of(result);
+    return entries;
   }
 
   private BucketVersioning begin(S3RequestContext call) throws IOException {
@@ -153,7 +187,11 @@ final class S3DeleteOperations {
     }
     var precondition = FilePrecondition.NONE;
     if (target.etag() != null || target.hasConditions()) {
-      var found = files.head(path).filter(file -> !(file.deleteMarker() && versioning.isOff()));
+      var found =
+          files
+              .head(path)
+              .filter(
+                  file -> !(file.deleteMarker() && versioning.isOff()) && file.trashed() == null);
       if (found.isEmpty()) {
         return Optional.empty();
       }
@@ -163,7 +201,10 @@ final class S3DeleteOperations {
       }
     }
     try {
-      var marker = files.delete(path, precondition).filter(_ -> !versioning.isOff());
+      var marker =
+          files
+              .delete(path, precondition)
+              .filter(it -> !versioning.isOff() && it.trashed() == null);
       if (marker.isPresent()) {
         versions.replaceNull(versioning, marker.get());
       }

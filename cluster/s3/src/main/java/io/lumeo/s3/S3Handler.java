@@ -15,6 +15,7 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// Authenticates and routes S3 requests, and converts failures to S3 error responses.
@@ -64,6 +65,7 @@ final class S3Handler implements HttpServer.Handler {
 
   private S3Response respond(io.lumeo.http.HttpServerRequest received, S3RequestLogger logger) {
     var id = received.id();
+    Map<String, String> cors = Map.of();
     try {
       var request =
           S3Request.of(
@@ -72,7 +74,11 @@ final class S3Handler implements HttpServer.Handler {
               received.rawQuery(),
               received.fields(),
               received.body());
-      return route(request, received.exchange(), logger);
+      cors = corsHeaders(request);
+      return (request.method().equals("OPTIONS")
+              ? preflight(request, cors)
+              : route(request, received.exchange(), logger))
+          .with(cors);
     } catch (IOException | RuntimeException e) {
       var error = S3Exception.of(e);
       logger.onError(error);
@@ -84,8 +90,34 @@ final class S3Handler implements HttpServer.Handler {
                   PercentEncoding.encodePath(received.rawPath()),
                   error.code().text);
       LOG.log(error.code() == Code.INTERNAL_ERROR ? Level.ERROR : Level.DEBUG, message, e);
-      return S3Response.of(error, id);
+      return S3Response.of(error, id).with(cors); // so that a page can read the error
     }
+  }
+
+  private Map<String, String> corsHeaders(S3Request request) throws IOException {
+    if (request.header("origin").isEmpty()) {
+      return Map.of();
+    }
+    var bucket = request.toPathStyle(domain).path().split("/", -1)[1];
+    return new BucketManager(store, clock)
+        .cors(bucket)
+        .map(it -> it.headersFor(request))
+        .orElse(Map.of());
+  }
+
+  /// It is not signed, so it does not reveal whether a bucket without rules exists.
+  private static S3Response preflight(S3Request request, Map<String, String> cors)
+      throws S3Exception {
+    if (request.header("origin").isEmpty()
+        || request.header("access-control-request-method").isEmpty()) {
+      throw Code.INVALID_REQUEST.exception(
+          "a preflight needs the headers Origin and Access-Control-Request-Method");
+    }
+    if (cors.isEmpty()) {
+      throw Code.ACCESS_DENIED.exception(
+          "no CORS rule of the bucket allows this origin, method and headers");
+    }
+    return S3Response.empty(200);
   }
 
   private S3Response route(S3Request signed, HttpServerExchange exchange, S3RequestLogger logger)

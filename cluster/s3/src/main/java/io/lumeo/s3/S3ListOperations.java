@@ -11,6 +11,7 @@ import io.lumeo.http.UserRole;
 import io.lumeo.s3.S3Exception.Code;
 import java.io.IOException;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
 
 /// Implements ListObjects, ListObjectsV2 and ListObjectVersions. Each response is one page from the
@@ -18,12 +19,15 @@ import java.util.List;
 final class S3ListOperations {
   private final VersionedFileStore files;
   private final BucketManager buckets;
+  private final ObjectVersionResolver versions;
 
   /// A page, and a response with the fields common to all three operations.
   private record PartialListing(
       FileListingPage page, XmlBuilder result, String prefix, S3KeyEncoding encoding) {}
 
-  S3ListOperations(VersionedFileStore files, BucketManager buckets) {
+  S3ListOperations(
+      VersionedFileStore files, BucketManager buckets, ObjectVersionResolver versions) {
+    this.versions = versions;
     this.files = files;
     this.buckets = buckets;
   }
@@ -72,9 +76,17 @@ final class S3ListOperations {
     var version = call.request().parameter("version-id-marker").orElse("");
     var versioning = buckets.versioning(call.bucket());
     boolean versioned = !versioning.isOff();
+    // A key has one version `null`. Deleting an older one by that ID would delete the newer one.
+    var nullIds = new HashMap<String, Long>();
+    var markerPath = call.bucket() + "/" + marker;
+    if (versioned && !version.isEmpty()) {
+      versions
+          .findById(versioning, markerPath, ObjectVersionResolver.NULL)
+          .forEach(it -> nullIds.putIfAbsent(markerPath, it.id()));
+    }
     long after =
         version.isEmpty() || version.equals(ObjectVersionResolver.NULL)
-            ? 0
+            ? nullIds.getOrDefault(markerPath, 0L)
             : ObjectVersionResolver.parseId(version);
     var scope = versioned ? Scope.VERSIONS : Scope.CURRENT;
     var list = begin(call, "ListVersionsResult", scope, marker, versioned ? after : 0);
@@ -94,7 +106,12 @@ final class S3ListOperations {
       list.result()
           .add(
               entry(call, list, file.deleteMarker() ? "DeleteMarker" : "Version", file)
-                  .add("VersionId", versioning.idOf(file))
+                  .add(
+                      "VersionId",
+                      versioning.isNull(file)
+                              && nullIds.computeIfAbsent(file.path(), _ -> file.id()) == file.id()
+                          ? ObjectVersionResolver.NULL
+                          : file.id())
                   .add("IsLatest", file.latest())
                   .add(BucketOperations.owner("Owner")));
     }
@@ -117,7 +134,9 @@ final class S3ListOperations {
     var page =
         limit == 0
             ? new FileListingPage(List.of(), List.of(), null, false)
-            : files.list(new FileListingQuery(scope, path, delimiter, after, afterVersion, limit));
+            : files.list(
+                new FileListingQuery(scope, path, delimiter, after, afterVersion, limit)
+                    .excludingTrash());
     if (page.files().isEmpty() && page.directories().isEmpty()) {
       buckets.require(call.bucket());
     }

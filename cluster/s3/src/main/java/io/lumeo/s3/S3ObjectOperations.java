@@ -179,7 +179,7 @@ final class S3ObjectOperations {
     for (var name : ObjectMetadataMapper.STANDARD_HEADERS) {
       call.request()
           .parameter("response-" + name)
-          .ifPresent(value -> headers.put(name, ObjectMetadataMapper.printable(value)));
+          .ifPresent(value -> headers.put(name, ObjectMetadataMapper.headerValue(name, value)));
     }
     headers.put("etag", ConditionalHeaders.quoted(file.etag()));
     headers.put("last-modified", HttpDate.format(file.modifiedAt()));

@@ -50,7 +50,7 @@ final class S3Router {
     var all = new BucketManager(files, clock);
     var versions = new ObjectVersionResolver(files, all);
     buckets = new BucketOperations(all);
-    listings = new S3ListOperations(files, all);
+    listings = new S3ListOperations(files, all, versions);
     locks = new ObjectLockOperations(files, all, versions, clock);
     tags = new ObjectTaggingOperations(files, versions);
     objects = new S3ObjectOperations(files, all, versions, locks);
@@ -90,6 +90,25 @@ final class S3Router {
       case "GET ?lifecycle" -> buckets.lifecycle(call);
       case "PUT ?lifecycle" -> buckets.setLifecycle(call);
       case "DELETE ?lifecycle" -> buckets.deleteLifecycle(call);
+      case "GET ?cors" -> buckets.cors(call);
+      case "PUT ?cors" -> buckets.setCors(call);
+      case "DELETE ?cors" -> buckets.deleteCors(call);
+      case "GET ?policy" -> buckets.notConfigured(call, Code.NO_SUCH_BUCKET_POLICY);
+      case "GET ?encryption" -> buckets.notConfigured(call, Code.NO_SUCH_ENCRYPTION);
+      case "GET ?ownershipControls" -> buckets.notConfigured(call, Code.NO_SUCH_OWNERSHIP_CONTROLS);
+      case "GET ?publicAccessBlock" ->
+          buckets.notConfigured(call, Code.NO_SUCH_PUBLIC_ACCESS_BLOCK);
+      case "GET ?replication" -> buckets.notConfigured(call, Code.NO_SUCH_REPLICATION);
+      case "GET ?tagging" -> buckets.notConfigured(call, Code.NO_SUCH_TAG_SET);
+      case "GET ?website" -> buckets.notConfigured(call, Code.NO_SUCH_WEBSITE_CONFIGURATION);
+      case "GET ?accelerate" ->
+          buckets.fixedSetting(call, XmlBuilder.result("AccelerateConfiguration"));
+      case "GET ?logging" -> buckets.fixedSetting(call, XmlBuilder.result("BucketLoggingStatus"));
+      case "GET ?notification" ->
+          buckets.fixedSetting(call, XmlBuilder.result("NotificationConfiguration"));
+      case "GET ?requestPayment" ->
+          buckets.fixedSetting(
+              call, XmlBuilder.result("RequestPaymentConfiguration").add("Payer", "BucketOwner"));
       case "GET" -> listings.listObjects(call);
       case "GET ?versions" -> listings.listVersions(call);
       case "GET ?uploads" -> uploads.list(call);

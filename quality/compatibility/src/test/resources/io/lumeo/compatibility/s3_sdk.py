@@ -137,6 +137,43 @@ class S3(unittest.TestCase):
         self.assertEqual((200, b"0123456789"), send("GET", url))
         self.assertEqual(403, send("GET", url.replace("/k?", "/copy?"))[0])
 
+    def test_file_names_and_metadata_need_not_be_ascii(self):
+        s3.create_bucket(Bucket="unicode")
+        s3.put_object(Bucket="unicode", Key="k", ContentDisposition='attachment; filename="Gr\u00f6\u00dfe.pdf"')
+        self.assertEqual("attachment; filename*=UTF-8''Gr%C3%B6%C3%9Fe.pdf",
+                         s3.head_object(Bucket="unicode", Key="k")["ContentDisposition"])
+
+    def test_absent_settings_are_not_configured(self):
+        self.refused("NoSuchBucket", s3.get_bucket_policy, Bucket="settings")
+        s3.create_bucket(Bucket="settings")
+        self.refused("NoSuchBucketPolicy", s3.get_bucket_policy, Bucket="settings")
+        self.refused("NoSuchTagSet", s3.get_bucket_tagging, Bucket="settings")
+        self.refused("NotImplemented", s3.put_bucket_policy, Bucket="settings", Policy="{}")
+        self.assertNotIn("LoggingEnabled", s3.get_bucket_logging(Bucket="settings"))
+
+    def test_cors_allows_origins_but_grants_no_access(self):
+        def ask(method, url, origin, **headers):
+            with contextlib.closing(connect()) as connection:
+                connection.request(method, url.removeprefix(os.environ["HTTP"]), None, {"Origin": origin, **headers})
+                response = connection.getresponse()
+                return response.status, response.getheader("access-control-allow-origin")
+
+        s3.create_bucket(Bucket="cors")
+        rules = [{"AllowedOrigins": ["https://*.example.test"], "AllowedMethods": ["PUT"], "AllowedHeaders": ["content-*"]}]
+        s3.put_bucket_cors(Bucket="cors", CORSConfiguration={"CORSRules": rules})
+        self.assertEqual(rules, tls.get_bucket_cors(Bucket="cors")["CORSRules"])
+        url, page = s3.generate_presigned_url("put_object", {"Bucket": "cors", "Key": "k"}), "https://a.example.test"
+        put = {"Access-Control-Request-Method": "PUT", "Access-Control-Request-Headers": "Content-Type"}
+        self.assertEqual((200, page), ask("OPTIONS", url, page, **put))
+        self.assertEqual((403, None), ask("OPTIONS", url, page + ".evil.test", **put))
+        self.assertEqual((403, None), ask("OPTIONS", url, page, **put | {"Access-Control-Request-Headers": "range"}))
+        self.assertEqual((200, page), ask("PUT", url, page))
+        self.assertEqual((403, page), ask("PUT", "/cors/k", page))
+        s3.delete_object(Bucket="cors", Key="k")
+        s3.delete_bucket(Bucket="cors")
+        s3.create_bucket(Bucket="cors")
+        self.refused("NoSuchCORSConfiguration", s3.get_bucket_cors, Bucket="cors")
+
     def test_nothing_is_stored_that_is_not_as_was_said(self):
         s3.create_bucket(Bucket="proved")
         at = {"Bucket": "proved", "Key": "k", "Body": b"bytes"}

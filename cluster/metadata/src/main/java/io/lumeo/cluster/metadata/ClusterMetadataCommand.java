@@ -40,8 +40,16 @@ public sealed interface ClusterMetadataCommand {
   ///
   /// @param id an idempotency key, or 0; a retry of a recent change has no effect and gets the same
   ///   result
-  record ChangeFiles(long id, ClusterFileChange change, Instant at)
-      implements ClusterMetadataCommand {}
+  /// @param isolatesBuckets whether it has the semantics of protocol 1.3: the trash is marked, and
+  ///   a bucket's rule sets only its versioning. The leader chooses that once all masters can apply
+  ///   it
+  record ChangeFiles(long id, ClusterFileChange change, Instant at, boolean isolatesBuckets)
+      implements ClusterMetadataCommand {
+    /// A change with the semantics that every master has.
+    public ChangeFiles(long id, ClusterFileChange change, Instant at) {
+      this(id, change, at, false);
+    }
+  }
 
   /// A background command for files. All need protocol 1.2.
   sealed interface FileMaintenanceCommand extends ClusterMetadataCommand {}

@@ -55,6 +55,15 @@ public final class ClusterMetadataCommandCodec {
       case ClusterMetadataCommand.Batch c ->
           c.commands().stream().anyMatch(ClusterMetadataCommandCodec::requiresThirdVersion);
       case ClusterMetadataCommand.ChangeVolumes c -> c.change().setsHolders();
+      case ClusterMetadataCommand.ChangeFiles c -> c.isolatesBuckets() || inherits(c.change());
+      default -> false;
+    };
+  }
+
+  private static boolean inherits(ClusterFileChange change) {
+    return switch (change) {
+      case ClusterFileChange.SetRule c -> c.rule().inherits() != null;
+      case ClusterFileChange.SetRuleReplicas c -> c.rule().inherits() != null;
       default -> false;
     };
   }
@@ -86,7 +95,7 @@ public final class ClusterMetadataCommandCodec {
       case ClusterMetadataCommand.ChangeVolumes c ->
           ProtocolRecordCodec.write(out.number(1).text(c.id()), c.change()).instant(c.at());
       case ClusterMetadataCommand.ChangeFiles c ->
-          out.number(40).number(c.id()).json(c.change()).instant(c.at());
+          out.number(c.isolatesBuckets() ? 45 : 40).number(c.id()).json(c.change()).instant(c.at());
       case ClusterMetadataCommand.LiftFileLimit _ -> out.number(41);
       case ClusterMetadataCommand.ExpireDueVersions c ->
           out.number(42).numbers(c.versions()).instant(c.at());
@@ -226,9 +235,9 @@ public final class ClusterMetadataCommandCodec {
       case 68 -> new ClusterMetadataCommand.AbortErasureCoding(in.text());
       case 21 -> new ClusterMetadataCommand.Batch(in.list(() -> read(in)));
       case 22 -> new ClusterMetadataCommand.AbortOpen(in.number(), in.number());
-      case 40 ->
+      case 40, 45 ->
           new ClusterMetadataCommand.ChangeFiles(
-              in.number(), in.json(ClusterFileChange.class), in.instant());
+              in.number(), in.json(ClusterFileChange.class), in.instant(), kind == 45);
       case 41 -> new ClusterMetadataCommand.LiftFileLimit();
       case 42 -> new ClusterMetadataCommand.ExpireDueVersions(in.numbers(), in.instant());
       case 43 -> new ClusterMetadataCommand.AdvanceFileScans(in.instant());

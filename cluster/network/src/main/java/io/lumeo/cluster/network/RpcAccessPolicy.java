@@ -92,7 +92,8 @@ final class RpcAccessPolicy {
           false;
       case ClusterFileRequest.ApplyChange(_, ClusterFileChange.SetProperty change) ->
           change.key().startsWith(S3PropertyKeys.BUCKET)
-              || change.key().startsWith(S3PropertyKeys.VERSIONING);
+              || change.key().startsWith(S3PropertyKeys.VERSIONING)
+              || change.key().startsWith(S3PropertyKeys.CORS);
       case ClusterFileRequest.ListProperties page ->
           page.prefix().startsWith(S3PropertyKeys.BUCKET);
       default -> true;

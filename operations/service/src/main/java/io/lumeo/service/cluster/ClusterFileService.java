@@ -212,7 +212,19 @@ public record ClusterFileService(SelectedCluster cluster) {
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if local I/O fails
   public List<DirectoryStorageRule> rules() throws StorageSystemException, IOException {
-    return withFiles("list the rules", ClusterFileStore::rules);
+    var rules = withFiles("list the rules", ClusterFileStore::rules);
+    for (var rule : rules) {
+      if (rule.inherits() == null
+          && !rule.prefix().isEmpty()
+          && rule.keepsLessThan(DirectoryStorageRule.inherited(rule.prefix(), rules))) {
+        cluster
+            .context()
+            .warn(
+                "the rule for /%s keeps fewer versions or deleted files than its parent, whose settings an earlier release copied; remove it and set it again to inherit them"
+                    .formatted(rule.prefix()));
+      }
+    }
+    return rules;
   }
 
   /// Changes a rule. Shortening a retention time needs confirmation.

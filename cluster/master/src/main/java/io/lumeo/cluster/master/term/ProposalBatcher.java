@@ -8,6 +8,7 @@ import io.lumeo.cluster.metadata.ClusterMetadataCommandResult;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.problem.RemedyAction;
 import java.time.Duration;
@@ -42,8 +43,9 @@ final class ProposalBatcher {
     this.settings = settings;
   }
 
-  CompletableFuture<ClusterMetadataCommandResult.Applied> add(ClusterMetadataCommand command) {
+  CompletableFuture<ClusterMetadataCommandResult.Applied> add(ClusterMetadataCommand proposed) {
     var oldest = settings.minMasterVersion().get();
+    var command = newestSupported(proposed, oldest);
     if (oldest.isBefore(settings.requiredVersion().apply(command))) {
       return ClusterException.failure(
           Code.REFUSED,
@@ -64,6 +66,18 @@ final class ProposalBatcher {
     var proposal = new Proposal(command, bytes, new CompletableFuture<>());
     queue.add(proposal);
     return proposal.result();
+  }
+
+  /// Every master must apply an entry in the same way, so the entry names its semantics.
+  private ClusterMetadataCommand newestSupported(
+      ClusterMetadataCommand command, ProtocolVersion oldest) {
+    if (command instanceof ClusterMetadataCommand.ChangeFiles(var id, var change, var at, _)) {
+      var newest = new ClusterMetadataCommand.ChangeFiles(id, change, at, true);
+      if (!oldest.isBefore(settings.requiredVersion().apply(newest))) {
+        return newest;
+      }
+    }
+    return command;
   }
 
   private void send() {

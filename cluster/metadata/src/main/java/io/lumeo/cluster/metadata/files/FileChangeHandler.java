@@ -45,12 +45,18 @@ public final class FileChangeHandler {
   private final FileMaintenanceHandler maintenance;
   private final long limitBytes;
   private final Instant at;
+  private final boolean isolatesBuckets;
 
   /// The id of the object that the change creates.
   private final long id;
 
   private FileChangeHandler(
-      ClusterMetadataTables tables, Instant at, LoopCaller loop, FileNamespaceWriter writer) {
+      ClusterMetadataTables tables,
+      ClusterMetadataCommand.ChangeFiles command,
+      LoopCaller loop,
+      FileNamespaceWriter writer) {
+    this.at = command.at();
+    this.isolatesBuckets = command.isolatesBuckets();
     this.loop = loop;
     this.reader = new FileNamespaceReader(tables.files.store);
     this.writer = writer;
@@ -59,7 +65,7 @@ public final class FileChangeHandler {
     this.segments = new FileSegmentChangeHandler(tables, at);
     this.locks = new ObjectLockPolicy(files, at);
     this.limitBytes = tables.limits.fileBytes();
-    this.at = at;
+
     this.id = tables.nextCommandIndex();
   }
 
@@ -95,7 +101,7 @@ public final class FileChangeHandler {
     if (earlier != null) {
       return earlier;
     }
-    long result = new FileChangeHandler(tables, command.at(), loop, writer).apply(command.change());
+    long result = new FileChangeHandler(tables, command, loop, writer).apply(command.change());
     writer.onHeap(() -> {
       if (command.id() != 0) {
         recent.put(command.id(), result);
@@ -252,7 +258,11 @@ public final class FileChangeHandler {
       writer.remove(row.id());
       return 0;
     }
-    replace(FileVersionRow.deleteMarker(id, path, at.toEpochMilli()), List.of(), keep);
+    boolean trashes = isolatesBuckets && rule.keepVersions().isZero() && !locks.isEnabled(path);
+    replace(
+        FileVersionRow.deleteMarker(id, path, at.toEpochMilli()).withTrashed(trashes),
+        List.of(),
+        keep);
     return id;
   }
 
@@ -268,7 +278,9 @@ public final class FileChangeHandler {
       writer.push(
           row,
           spans,
-          replaced.map(old -> old.replacedAt(row.modifiedMillis(), row.deleteMarker())));
+          replaced.map(old ->
+              old.replacedAt(row.modifiedMillis(), row.deleteMarker())
+                  .withTrashed(old.trashed() || row.trashed())));
     }
   }
 
@@ -289,7 +301,7 @@ public final class FileChangeHandler {
           : new ClusterException(
               Code.NOT_FOUND, "file %s is not in the trash; it may have expired".formatted(path));
     }
-    markers.reversed().forEach(writer::remove);
+    markers.reversed().forEach(marker -> writer.remove(marker, true));
     return row.id();
   }
 
@@ -438,7 +450,8 @@ public final class FileChangeHandler {
                 .formatted(keep, DirectoryStorageRule.FOREVER.toDays()));
       }
     }
-    if (rule.keepVersions().isZero()) {
+    if (rule.keepVersions().isZero()
+        || rule.isInherited(DirectoryStorageRule.Setting.KEEP_VERSIONS)) {
       requireNoObjectLock(rule.prefix());
     }
     if (files.rules.size() >= MAX_RULES && !files.rules.containsKey(rule.prefix())) {
@@ -454,7 +467,7 @@ public final class FileChangeHandler {
   private void setRuleReplicas(ClusterFileChange.SetRuleReplicas change) throws ClusterException {
     loop.run(() -> setRule(change.rule()));
     if (change.existingFiles()) {
-      loop.run(() -> files.replicaCountScan.start(change.rule().prefix()));
+      loop.run(() -> files.applyReplicaCount(change.rule().prefix()));
       maintenance.advanceReplicaCountScan(at);
     }
   }
@@ -467,19 +480,39 @@ public final class FileChangeHandler {
   private void enableVersioning(String directory) throws ClusterException {
     var rule = files.rule(directory);
     if (rule.keepVersions().isZero()) {
-      setRule(versioned(directory, rule));
+      setRule(keeping(directory, DirectoryStorageRule.FOREVER));
     }
   }
 
   private void endVersioning(String bucket) throws ClusterException {
     var directory = directory(bucket);
     writer.onHeap(() -> files.setProperty(S3PropertyKeys.LIFECYCLE + bucket, null));
-    if (!reader.hasVersions(directory)) {
+    var rule = files.rules.get(directory);
+    if (rule != null && rule.keepVersions().isPositive() && !reader.hasVersions(directory)) {
       writer.onHeap(() -> {
         files.setProperty(S3PropertyKeys.OBJECT_LOCK + bucket, null);
-        files.rules.remove(directory, versioned(directory, files.rule("")));
+        if (rule.inherits() == null) {
+          files.rules.remove(directory, versioned(directory, files.rule("")));
+        } else if (rule.keepVersions().equals(DirectoryStorageRule.FOREVER)
+            && files.properties.containsKey(S3PropertyKeys.VERSIONING + bucket)) {
+          files.setRule(
+              directory, rule.unset(DirectoryStorageRule.Setting.KEEP_VERSIONS).orElse(null));
+        }
       });
     }
+  }
+
+  /// The rule of a bucket that sets its own retention of versions.
+  private DirectoryStorageRule keeping(String directory, Duration keepVersions) {
+    var old = files.rule(directory);
+    return new DirectoryStorageRule(
+        directory,
+        keepVersions,
+        old.keepTrash(),
+        old.redundancy(),
+        isolatesBuckets
+            ? old.inheritedAt(directory, it -> it == DirectoryStorageRule.Setting.KEEP_VERSIONS)
+            : null);
   }
 
   private static DirectoryStorageRule versioned(String directory, DirectoryStorageRule template) {
@@ -540,9 +573,7 @@ public final class FileChangeHandler {
           "Object Lock requires versioning; enable it for bucket '%s' first"
               .formatted(change.bucket()));
     }
-    setRule(
-        new DirectoryStorageRule(
-            directory, rule.keepVersions(), rule.keepTrash(), rule.redundancy()));
+    setRule(keeping(directory, rule.keepVersions()));
     files.setProperty(
         S3PropertyKeys.OBJECT_LOCK + change.bucket(), S3PropertyKeys.encode(change.config()));
   }

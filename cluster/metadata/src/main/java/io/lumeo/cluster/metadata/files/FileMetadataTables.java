@@ -81,8 +81,43 @@ public final class FileMetadataTables {
     }
   }
 
-  /// Sets or removes the rule of a prefix, and restarts only the scans whose results change.
+  /// Sets or removes the rule of a prefix, and passes its settings on to the rules that inherit
+  /// them.
   void setRule(String prefix, @Nullable DirectoryStorageRule rule) {
+    storeRule(prefix, rule == null || prefix.isEmpty() ? rule : rule.under(parentOf(rule)));
+    for (var child : rulesBelow(prefix)) {
+      var resolved = child.under(parentOf(child));
+      if (!resolved.equals(child)) {
+        storeRule(child.prefix(), resolved);
+      }
+    }
+  }
+
+  /// Applies the replica count of a rule to the existing files that have or inherit it.
+  void applyReplicaCount(String prefix) {
+    replicaCountScan.start(prefix);
+    for (var child : rulesBelow(prefix)) {
+      if (child.isInherited(DirectoryStorageRule.Setting.REPLICAS)
+          && replicaCountScan.prefixes.contains(parentOf(child).prefix())) {
+        replicaCountScan.start(child.prefix());
+      }
+    }
+  }
+
+  /// Each parent precedes its children.
+  private List<DirectoryStorageRule> rulesBelow(String prefix) {
+    return rules.tailMap(prefix, false).values().stream()
+        .takeWhile(it -> it.prefix().startsWith(prefix))
+        .toList();
+  }
+
+  private DirectoryStorageRule parentOf(DirectoryStorageRule child) {
+    var prefix = child.prefix();
+    return rule(prefix.substring(0, prefix.offsetByCodePoints(prefix.length(), -1)));
+  }
+
+  /// Restarts only the scans whose results change.
+  private void storeRule(String prefix, @Nullable DirectoryStorageRule rule) {
     var before = rule(prefix);
     if (rule == null) {
       rules.remove(prefix);
@@ -91,7 +126,11 @@ public final class FileMetadataTables {
       rules.put(prefix, rule);
     }
     var after = rule(prefix);
-    if (after.keepsLessThan(before) || before.keepsLessThan(after)) {
+    if (after.keepsLessThan(before)
+        || before.keepsLessThan(after)
+        || (after.keepVersions().isPositive()
+            && after.inherits() != null
+            && !after.keepTrash().equals(before.keepTrash()))) {
       startExpiryScan(prefix);
     }
     replicaCountScan.onRuleChanged(prefix, before, after);

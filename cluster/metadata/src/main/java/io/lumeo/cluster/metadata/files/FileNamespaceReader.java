@@ -83,10 +83,12 @@ public record FileNamespaceReader(KeyValueReader store) {
         : history(path).filter(row -> !row.deleteMarker()).findFirst();
   }
 
-  /// Whether any version or delete marker has a path with this prefix.
+  /// Whether any version or delete marker outside the trash has a path with this prefix. Steps over
+  /// the trash.
   boolean hasVersions(String prefix) {
     return Stream.of(FileTable.CURRENT, FileTable.HISTORY)
-        .anyMatch(table -> firstPath(table.key(prefix), table.end(prefix)).isPresent());
+        .anyMatch(
+            table -> rows(table.key(prefix), table.end(prefix)).anyMatch(row -> !row.trashed()));
   }
 
   /// The versions that may have expired by `nowMillis`, after a given entry.

@@ -78,8 +78,14 @@ public final class FileNamespaceWriter {
     forget(current);
   }
 
-  /// Removes a version. If it was the latest, its predecessor takes over.
+  /// Removes a version. If it was the latest, its predecessor takes over, but never leaves the
+  /// trash for that.
   void remove(long id) {
+    remove(id, false);
+  }
+
+  /// @param restores whether its predecessor may leave the trash
+  void remove(long id, boolean restores) {
     var row = reader.version(id).orElseThrow();
     if (isCurrent(row)) {
       removeCurrent(row);
@@ -97,9 +103,11 @@ public final class FileNamespaceWriter {
     var latest = newest.getFirst();
     if (latest.deleteMarker()) {
       reindex(latest, retention.latestMarkerDue(latest, newest.size() == 1));
+    } else if (latest.trashed() && !restores && !(row.trashed() && row.deleteMarker())) {
+      remove(latest.id()); // its marker has expired or was purged
     } else {
       store.delete(FileTable.historyKey(latest.path(), latest.id()));
-      makeCurrent(latest);
+      makeCurrent(latest.withTrashed(false));
     }
   }
 

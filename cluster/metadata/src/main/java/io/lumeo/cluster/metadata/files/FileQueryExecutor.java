@@ -144,7 +144,7 @@ public final class FileQueryExecutor {
           Stream.concat(
                   Stream.ofNullable(currentAt(path)),
                   path.equals(historyPath) ? reader.historyBelow(path, below) : Stream.of())
-              .filter(row -> row.id() < below)
+              .filter(row -> row.id() < below && !(row.trashed() && query.withoutTrash() != null))
               .limit(limit + 1L)
               .toList();
     };
@@ -179,7 +179,13 @@ public final class FileQueryExecutor {
   private FileListingPage truncatedPage() {
     var next =
         new FileListingQuery(
-            query.scope(), query.prefix(), query.delimiter(), after, afterVersion, query.limit());
+            query.scope(),
+            query.prefix(),
+            query.delimiter(),
+            after,
+            afterVersion,
+            query.limit(),
+            query.withoutTrash());
     return new FileListingPage(files, directories, next, false);
   }
 }

@@ -69,6 +69,12 @@ public final class FileVersionRetention {
       long sinceMillis,
       BiFunction<LifecycleRule, FileVersion, Optional<Instant>> expiration) {
     var rule = files.rule(row.path());
+    if (row.trashed()) {
+      // A marker lasts as long as the version that it hides.
+      return Math.max(
+          0,
+          (row.deleteMarker() ? row.modifiedMillis() : sinceMillis) + rule.keepTrash().toMillis());
+    }
     var keep = row.deleted() && !row.deleteMarker() ? rule.keepDeleted() : rule.keepVersions();
     long due = Math.max(0, sinceMillis + keep.toMillis());
     return rule.keepVersions().isPositive() ? Math.min(due, lifecycleDue(row, expiration)) : due;

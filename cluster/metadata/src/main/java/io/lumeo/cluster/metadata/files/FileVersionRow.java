@@ -16,6 +16,7 @@ import java.util.TreeMap;
 /// @param replacedMillis the time at which this version was superseded
 /// @param deleted whether a delete marker superseded it
 /// @param dueMillis its key in [FileTable#EXPIRY], or [#NEVER]
+/// @param trashed as in [FileVersion#trashed]; stored only if set
 @SuppressWarnings("ArrayRecordComponent") // rows are compared by id
 public record FileVersionRow(
     long id,
@@ -26,7 +27,8 @@ public record FileVersionRow(
     boolean deleteMarker,
     long replacedMillis,
     boolean deleted,
-    long dueMillis) {
+    long dueMillis,
+    boolean trashed) {
   static final long NEVER = Long.MAX_VALUE;
 
   public static FileVersionRow of(
@@ -37,7 +39,16 @@ public record FileVersionRow(
       List<FileSpanRef> spans,
       boolean deleteMarker) {
     return new FileVersionRow(
-        id, path, atMillis, packed, FileSpanRef.totalBytes(spans), deleteMarker, 0, false, NEVER);
+        id,
+        path,
+        atMillis,
+        packed,
+        FileSpanRef.totalBytes(spans),
+        deleteMarker,
+        0,
+        false,
+        NEVER,
+        false);
   }
 
   static FileVersionRow deleteMarker(long id, String path, long atMillis) {
@@ -61,13 +72,17 @@ public record FileVersionRow(
         in.flag(),
         in.number(),
         in.flag(),
-        in.flag() ? in.number() : NEVER);
+        in.flag() ? in.number() : NEVER,
+        !in.isAtEnd() && in.flag());
   }
 
   byte[] encode() {
     var out = new BinaryEncoder().number(id).number(modifiedMillis).bytes(packed).number(sizeBytes);
     out.flag(deleteMarker).number(replacedMillis).flag(deleted).flag(dueMillis != NEVER);
-    return (dueMillis == NEVER ? out : out.number(dueMillis)).drain();
+    if (dueMillis != NEVER) {
+      out.number(dueMillis);
+    }
+    return (trashed ? out.flag(true) : out).drain();
   }
 
   public FileVersionRow replacedAt(long millis, boolean byDeleteMarker) {
@@ -80,12 +95,36 @@ public record FileVersionRow(
         deleteMarker,
         millis,
         byDeleteMarker,
-        dueMillis);
+        dueMillis,
+        trashed);
   }
 
   FileVersionRow dueAt(long millis) {
     return new FileVersionRow(
-        id, path, modifiedMillis, packed, sizeBytes, deleteMarker, replacedMillis, deleted, millis);
+        id,
+        path,
+        modifiedMillis,
+        packed,
+        sizeBytes,
+        deleteMarker,
+        replacedMillis,
+        deleted,
+        millis,
+        trashed);
+  }
+
+  FileVersionRow withTrashed(boolean isTrashed) {
+    return new FileVersionRow(
+        id,
+        path,
+        modifiedMillis,
+        packed,
+        sizeBytes,
+        deleteMarker,
+        replacedMillis,
+        deleted,
+        dueMillis,
+        isTrashed);
   }
 
   FileVersionRow withMetadata(SortedMap<String, String> metadata) {
@@ -98,7 +137,8 @@ public record FileVersionRow(
         deleteMarker,
         replacedMillis,
         deleted,
-        dueMillis);
+        dueMillis,
+        trashed);
   }
 
   String etag() {
@@ -117,6 +157,15 @@ public record FileVersionRow(
       metadata.put(in.text(), in.text());
     }
     var modifiedAt = Instant.ofEpochMilli(modifiedMillis);
-    return new FileVersion(id, path, sizeBytes, modifiedAt, etag, metadata, deleteMarker, latest);
+    return new FileVersion(
+        id,
+        path,
+        sizeBytes,
+        modifiedAt,
+        etag,
+        metadata,
+        deleteMarker,
+        latest,
+        trashed ? true : null);
   }
 }

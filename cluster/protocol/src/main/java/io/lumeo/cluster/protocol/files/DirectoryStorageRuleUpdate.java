@@ -28,7 +28,19 @@ public record DirectoryStorageRuleUpdate(
         requireNonNullElse(keepVersions, old.keepVersions()),
         requireNonNullElse(keepTrash, old.keepTrash()),
         new RedundancyPolicy(
-            counts.replicas(), applyTo(old.redundancy().erasureCoding()), counts.minReplicas()));
+            counts.replicas(), applyTo(old.redundancy().erasureCoding()), counts.minReplicas()),
+        old.inheritedAt(prefix, this::sets));
+  }
+
+  private boolean sets(DirectoryStorageRule.Setting setting) {
+    return switch (setting) {
+      case KEEP_VERSIONS -> keepVersions != null;
+      case KEEP_TRASH -> keepTrash != null;
+      case REPLICAS -> replicas != null;
+      case MIN_REPLICAS -> minReplicas != null;
+      case ERASURE_CODING ->
+          erasureCoding != null || erasureCodingAfter != null || erasureCodingMinBytes != null;
+    };
   }
 
   /// Returns the change that stores the result of [#applyTo(String, DirectoryStorageRule)].

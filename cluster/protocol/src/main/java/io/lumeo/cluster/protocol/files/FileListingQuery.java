@@ -1,5 +1,8 @@
 package io.lumeo.cluster.protocol.files;
 
+import io.lumeo.common.json.OmitIfNull;
+import org.jspecify.annotations.Nullable;
+
 /// A query for a page of files. Paths are sorted in UTF-8 byte order, and the versions of a path
 /// newest first.
 ///
@@ -9,8 +12,15 @@ package io.lumeo.cluster.protocol.files;
 ///   the first page
 /// @param afterVersion if not 0, the page starts with the older versions of `after`
 /// @param limit the maximum number of files and directories combined, capped at [#MAX_LIMIT]
+/// @param withoutTrash true to omit what is [trashed][FileVersion#trashed]; otherwise null
 public record FileListingQuery(
-    Scope scope, String prefix, String delimiter, String after, long afterVersion, int limit) {
+    Scope scope,
+    String prefix,
+    String delimiter,
+    String after,
+    long afterVersion,
+    int limit,
+    @OmitIfNull @Nullable Boolean withoutTrash) {
   public static final int MAX_LIMIT = 1000;
 
   /// The set of versions to list.
@@ -21,6 +31,17 @@ public record FileListingQuery(
     VERSIONS,
     /// The last version of each deleted file that can be restored.
     TRASH
+  }
+
+  /// A query that includes the trash.
+  public FileListingQuery(
+      Scope scope, String prefix, String delimiter, String after, long afterVersion, int limit) {
+    this(scope, prefix, delimiter, after, afterVersion, limit, null);
+  }
+
+  /// This query for the versions that S3 shows.
+  public FileListingQuery excludingTrash() {
+    return new FileListingQuery(scope, prefix, delimiter, after, afterVersion, limit, true);
   }
 
   /// Returns a query for the first page of paths that begin with `prefix`.

@@ -1,8 +1,10 @@
 package io.lumeo.cluster.protocol.files;
 
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.common.json.OmitIfNull;
 import java.time.Instant;
 import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
 
 /// A version of a file, or a delete marker. It is immutable, except for its [S3ObjectMetadata].
 ///
@@ -10,6 +12,9 @@ import java.util.SortedMap;
 /// @param etag the hex MD5 of the content; for a multipart upload, the MD5 of the parts' MD5s, a
 ///   hyphen and the part count, as in S3. Empty for a delete marker
 /// @param latest whether the path has no later version or delete marker
+/// @param trashed true if it was deleted, or marks a deletion, while no versions were kept;
+///   otherwise null, and always in a listing. S3 does not show it even if versioning is enabled
+///   later
 public record FileVersion(
     long id,
     String path,
@@ -18,12 +23,26 @@ public record FileVersion(
     String etag,
     SortedMap<String, String> metadata,
     boolean deleteMarker,
-    boolean latest) {
+    boolean latest,
+    @OmitIfNull @Nullable Boolean trashed) {
   /// The maximum length of a path in UTF-8.
   public static final int MAX_PATH_BYTES = 1024;
 
   /// The maximum total size of a file's metadata keys and values in UTF-8.
   public static final int MAX_METADATA_BYTES = 8 << 10;
+
+  /// A version that is not in the trash.
+  public FileVersion(
+      long id,
+      String path,
+      long sizeBytes,
+      Instant modifiedAt,
+      String etag,
+      SortedMap<String, String> metadata,
+      boolean deleteMarker,
+      boolean latest) {
+    this(id, path, sizeBytes, modifiedAt, etag, metadata, deleteMarker, latest, null);
+  }
 
   public static ClusterException notFound(long id) {
     return new ClusterException(

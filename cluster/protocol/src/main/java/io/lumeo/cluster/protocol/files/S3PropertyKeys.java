@@ -24,6 +24,10 @@ public final class S3PropertyKeys {
   /// [ClusterFileChange.ConfigureLifecycle] sets it.
   public static final String LIFECYCLE = "s3/lifecycle/";
 
+  /// The prefix of a bucket's CORS rules, followed by the bucket name. Only gateways interpret
+  /// them.
+  public static final String CORS = "s3/cors/";
+
   /// The prefix of an access key's property, followed by the key id.
   public static final String KEY = "s3/key/";
 

@@ -1,0 +1,132 @@
+package io.lumeo.compatibility.cluster;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.cluster.files.ClusterFileStore;
+import io.lumeo.cluster.network.ClusterAdminClient;
+import io.lumeo.cluster.node.LocalCluster;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.Nightly;
+import io.lumeo.testing.SeededTest;
+import io.lumeo.testing.TmpfsTempDirFactory;
+import io.lumeo.testing.rig.FetchedTools;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+
+/// An S3 client sees only S3, whatever else happens in the cluster. The model is `s3_model.py`.
+@Tag("s3")
+@Tag("files")
+class S3ModelIT {
+  private static final int STEPS = 200;
+
+  @TempDir(factory = TmpfsTempDirFactory.class)
+  Path directory;
+
+  /// Performs an operation outside S3, and returns whether the server has it.
+  private interface Disturbance {
+    boolean apply(String line) throws IOException;
+  }
+
+  @SeededTest(seeds = 1, nightly = 20)
+  void aClusterMatchesTheModel(long seed) throws Exception {
+    try (var cluster = S3Cluster.start(directory);
+        var admin = ClusterAdminClient.open(cluster.nodes().credentials());
+        var files = ClusterFileStore.open(admin)) {
+      compare(
+          cluster.http(),
+          cluster.key("all --role administrator"),
+          seed,
+          line -> {
+            var words = line.split(" ", -1);
+            switch (words[0]) {
+              case "write" ->
+                  files.put(
+                      words[1],
+                      new ByteArrayInputStream(words[2].getBytes(UTF_8)),
+                      0,
+                      Map.of(),
+                      FilePrecondition.NONE);
+              case "restart" -> {
+                cluster.nodes().stop("master-1");
+                cluster.nodes().start("master-1");
+                cluster.nodes().awaitReady();
+              }
+              default -> cluster.lumeo(line).expectSuccess();
+            }
+            return true;
+          });
+    }
+  }
+
+  @Nightly
+  @SeededTest(seeds = 1, nightly = 5)
+  void minioMatchesTheModel(long seed) throws Exception {
+    var key = new S3Cluster.Key("model", "a-secret-of-minio");
+    var address = LocalCluster.randomLoopback() + ":9000";
+    var curl = ExternalTool.named("curl").with("no_proxy", "*");
+    try (var _ =
+        ExternalTool.of(List.of(FetchedTools.path("minio").toString()))
+            .with("MINIO_ROOT_USER", key.id())
+            .with("MINIO_ROOT_PASSWORD", key.secret())
+            .with("MINIO_BROWSER", "off")
+            .with("MINIO_UPDATE", "off")
+            .start(
+                "server",
+                "--address",
+                address,
+                "--certs-dir",
+                directory.resolve("certs"),
+                directory.resolve("minio"))
+            .await(() -> curl.run("--fail", address + "/minio/health/cluster").exit() == 0)) {
+      compare("http://" + address, key, seed, _ -> false);
+    }
+  }
+
+  private void compare(String endpoint, S3Cluster.Key key, long seed, Disturbance disturbance)
+      throws IOException, InterruptedException {
+    var script = directory.resolve("model.py");
+    try (var source =
+        Objects.requireNonNull(
+            getClass().getResourceAsStream("/io/lumeo/compatibility/s3_model.py"))) {
+      Files.copy(source, script);
+    }
+    var history = directory.resolve("history");
+    var builder =
+        new ProcessBuilder(
+                "/usr/bin/python3",
+                script.toString(),
+                endpoint,
+                Long.toString(seed),
+                Integer.toString(STEPS))
+            .redirectError(history.toFile());
+    builder
+        .environment()
+        .putAll(
+            Map.of(
+                "AWS_ACCESS_KEY_ID",
+                key.id(),
+                "AWS_SECRET_ACCESS_KEY",
+                key.secret(),
+                "no_proxy",
+                "*"));
+    var model = builder.start();
+    try (var requests = model.inputReader();
+        var answers = model.outputWriter()) {
+      for (var line = requests.readLine(); line != null; line = requests.readLine()) {
+        answers.append(disturbance.apply(line) ? "done\n" : "unsupported\n").flush();
+      }
+      assertThat(model.waitFor()).as(Files.readString(history)).isZero();
+    } finally {
+      model.destroyForcibly();
+    }
+  }
+}
