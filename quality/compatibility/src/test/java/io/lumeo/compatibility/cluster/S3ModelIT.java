@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -37,14 +38,14 @@ class S3ModelIT {
   }
 
   @SeededTest(seeds = 1, nightly = 20)
-  void aClusterMatchesTheModel(long seed) throws Exception {
+  void aClusterMatchesTheModel(Random random) throws Exception {
     try (var cluster = S3Cluster.start(directory);
         var admin = ClusterAdminClient.open(cluster.nodes().credentials());
         var files = ClusterFileStore.open(admin)) {
       compare(
           cluster.http(),
           cluster.key("all --role administrator"),
-          seed,
+          random.nextLong(),
           line -> {
             var words = line.split(" ", -1);
             switch (words[0]) {
@@ -69,7 +70,7 @@ class S3ModelIT {
 
   @Nightly
   @SeededTest(seeds = 1, nightly = 5)
-  void minioMatchesTheModel(long seed) throws Exception {
+  void minioMatchesTheModel(Random random) throws Exception {
     var key = new S3Cluster.Key("model", "a-secret-of-minio");
     var address = LocalCluster.randomLoopback() + ":9000";
     var curl = ExternalTool.named("curl").with("no_proxy", "*");
@@ -87,7 +88,7 @@ class S3ModelIT {
                 directory.resolve("certs"),
                 directory.resolve("minio"))
             .await(() -> curl.run("--fail", address + "/minio/health/cluster").exit() == 0)) {
-      compare("http://" + address, key, seed, _ -> false);
+      compare("http://" + address, key, random.nextLong(), _ -> false);
     }
   }
 
