@@ -154,6 +154,7 @@ public final class CliCommandFormatter implements RemedyCommandFormatter {
       case DECOMMISSION_NODE -> "cluster decommission {node}";
       case APPROVE_RENEWALS -> "cluster approve";
       case ISSUE_CREDENTIALS -> "cluster credentials DIR --config FILE";
+      case FREE_FILE_SPACE -> "client gc --empty-trash";
       case ACCEPT_CLOCK -> "cluster accept-clock";
       case END_MAINTENANCE -> "cluster maintenance {node} --stop";
       case NONE, RUN_PROGRAM -> throw new IllegalArgumentException(action + " is not built in");

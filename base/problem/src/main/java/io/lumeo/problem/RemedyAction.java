@@ -106,6 +106,7 @@ public enum RemedyAction {
   LIST_DIRECTORY("path"),
   MOUNT_DIRECTORY("path"),
   TRASH_DIRECTORY("path"),
+  FREE_FILE_SPACE,
   DELETE_DIRECTORY("path"),
   UNDELETE_DIRECTORY("path"),
   UPLOAD_FILE,

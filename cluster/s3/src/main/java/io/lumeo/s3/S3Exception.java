@@ -5,6 +5,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.http.HttpProblemException;
 import io.lumeo.http.HttpRequestBody;
 import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.RemedyAction;
 import java.io.IOException;
 import java.util.Map;
 
@@ -135,7 +136,10 @@ public final class S3Exception extends IOException {
           Code.PRECONDITION_FAILED.exception(
               "the object does not match the request's preconditions");
       case INVALID, REFUSED -> Code.INVALID_REQUEST.exception(String.valueOf(failure.getMessage()));
-      case NO_SPACE -> Code.INSUFFICIENT_STORAGE.exception("the cluster is full");
+      case NO_SPACE ->
+          Code.INSUFFICIENT_STORAGE.exception(
+              "the cluster is full; its administrator can add a disk, or free the space of deleted objects with '%s'"
+                  .formatted(RemedyAction.FREE_FILE_SPACE.of().command()));
       case BUSY -> Code.SLOW_DOWN.exception("the cluster is busy; try again");
       case UNREACHABLE, NOT_LEADER, LEASE_LOST, NO_SESSION, OUT_OF_ORDER ->
           Code.SERVICE_UNAVAILABLE.exception("the cluster is unavailable; try again");

@@ -254,9 +254,21 @@ public final class ClusterFileCommands {
   }
 
   @Command(name = "gc", description = "Reclaim the space of deleted files now.")
-  void gc(@Mixin ClusterOptions options) throws StorageSystemException, IOException {
-    var totals = files(options, false).collectGarbage();
-    session.printer(options).done(FileCommandOutputFormatter.segments(totals), totals);
+  void gc(
+      @Mixin ClusterOptions options,
+      @Option(
+              names = "--empty-trash",
+              description = "First delete the files in the trash permanently.")
+          boolean emptyTrash,
+      @Option(
+              names = {"-y", "--yes"},
+              description = "Do not ask before emptying the trash.")
+          boolean yes)
+      throws StorageSystemException, IOException {
+    var files = files(options, yes);
+    var deleted = emptyTrash ? files.emptyTrash().message() + "; " : "";
+    var totals = files.collectGarbage();
+    session.printer(options).done(deleted + FileCommandOutputFormatter.segments(totals), totals);
   }
 
   /// Parses a download target. [Path] drops the trailing slash that marks a directory.

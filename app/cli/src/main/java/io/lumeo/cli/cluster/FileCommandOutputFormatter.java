@@ -7,6 +7,7 @@ import io.lumeo.cluster.files.DamagedFileRange;
 import io.lumeo.cluster.protocol.files.ClusterFileStats;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.cluster.ClusterFileService.FileStoreStatus;
 import io.lumeo.service.cluster.ClusterFileService.FileVerificationResult;
 import io.lumeo.service.cluster.FileInfoFormatter;
@@ -66,6 +67,13 @@ final class FileCommandOutputFormatter {
                   FileInfoFormatter.count(files.oldVersions(), "old version"),
                   FileInfoFormatter.count(files.uploads(), "unfinished upload")));
       printer.line("space:     " + segments(files));
+      if (files.minRetainedBytes() + files.garbageBytes() > 0) {
+        printer.line(
+            "retained:  at least %s in the trash, old versions and uploads; to free trash and garbage: %s"
+                .formatted(
+                    ByteSize.format(files.minRetainedBytes()),
+                    RemedyAction.FREE_FILE_SPACE.of().command()));
+      }
       printer.line("memory:    about " + ByteSize.format(files.memoryBytes()) + " in each master");
     }
   }

@@ -7,6 +7,7 @@ import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.RpcTransport;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
+import io.lumeo.cluster.protocol.files.ClusterFileStats;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import java.lang.System.Logger;
@@ -14,7 +15,9 @@ import java.lang.System.Logger.Level;
 import java.lang.foreign.MemorySegment;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// An asynchronous client for the files of a cluster; [ClusterFileStore] is the blocking form.
@@ -24,11 +27,14 @@ import org.jspecify.annotations.Nullable;
 public final class AsyncFileClient {
   private static final Logger LOG = System.getLogger(AsyncFileClient.class.getName());
 
+  private record WriterKey(RedundancyPolicy redundancy, boolean forCompaction) {}
+
   private final FileClientContext context;
   private final Gateway gateway;
   private final FileSegmentReader reader;
   private final SegmentCompactor compactor;
-  private final Map<RedundancyPolicy, FileSegmentWriter> writers = new LinkedHashMap<>();
+  private final Map<WriterKey, FileSegmentWriter> writers = new LinkedHashMap<>();
+  private final Map<Long, CompletableFuture<Ack>> attached = new TreeMap<>();
   private @Nullable CompletableFuture<ClusterFileRequest.RuleList> rules;
   private long rulesNanos;
   private boolean stopped;
@@ -48,7 +54,7 @@ public final class AsyncFileClient {
             settings.geometry(),
             settings.timings());
     reader = new FileSegmentReader(context);
-    compactor = new SegmentCompactor(context, reader, this::writer);
+    compactor = new SegmentCompactor(context, reader, it -> writer(it, true));
   }
 
   public <R extends Record> CompletableFuture<R> call(ClusterFileRequest<R> request) {
@@ -81,7 +87,7 @@ public final class AsyncFileClient {
 
   /// Begins an upload, which follows the replica counts of the rule for `path` if it has to wait.
   public PendingUpload newUpload(String path) {
-    return new PendingUpload(context, this::writer, () -> rule(path));
+    return new PendingUpload(context, it -> writer(it, false), () -> rule(path));
   }
 
   /// Creates a reader. May be called from any thread.
@@ -89,9 +95,12 @@ public final class AsyncFileClient {
     return new FileVersionReader(context, reader, version);
   }
 
-  /// Compacts one sparse segment. Returns false if there is none.
-  public CompletableFuture<Boolean> compactOne() {
-    return compactor.compactOne();
+  /// Collects garbage, and compacts the segments that no gateway is compacting: the sparse ones,
+  /// and in a nearly full cluster others too.
+  ///
+  /// @param progress receives the compacted and known numbers of segments
+  public CompletableFuture<ClusterFileStats> collect(BiConsumer<Long, Long> progress) {
+    return new GarbageCollectionRun(context, compactor, this::release, progress).start();
   }
 
   /// Rewrites all live data of a segment from intact replicas or fragments. This repairs
@@ -134,7 +143,7 @@ public final class AsyncFileClient {
     context
         .loop()
         .onComplete(
-            compactOne(),
+            compactor.compactOne(),
             found -> {
               if (found) {
                 compactNext();
@@ -148,8 +157,9 @@ public final class AsyncFileClient {
             });
   }
 
-  private FileSegmentWriter writer(RedundancyPolicy redundancy) {
+  private FileSegmentWriter writer(RedundancyPolicy redundancy, boolean forCompaction) {
     return writers.computeIfAbsent(
-        redundancy, _ -> new FileSegmentWriter(context, gateway, redundancy));
+        new WriterKey(redundancy, forCompaction),
+        _ -> new FileSegmentWriter(context, gateway, redundancy, forCompaction, attached));
   }
 }

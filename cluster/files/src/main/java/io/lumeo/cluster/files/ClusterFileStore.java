@@ -427,12 +427,7 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
   /// @param progress receives the compacted and total numbers of segments
   /// @throws IOException if no leader responds or compaction fails
   public ClusterFileStats collect(BiConsumer<Long, Long> progress) throws IOException {
-    bridge.call(client::release);
-    long sparse = call(new ClusterFileRequest.Collect()).sparseSegments();
-    for (long done = 1; bridge.call(client::compactOne); done++) {
-      progress.accept(done, sparse);
-    }
-    return call(new ClusterFileRequest.Collect());
+    return bridge.call(() -> client.collect(progress));
   }
 
   /// Releases the segments and fails pending calls.

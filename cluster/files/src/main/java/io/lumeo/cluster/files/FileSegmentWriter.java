@@ -21,7 +21,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -68,17 +67,25 @@ final class FileSegmentWriter {
   private final FileClientContext context;
   private final Gateway gateway;
   private final RedundancyPolicy redundancy;
+  private final boolean forCompaction;
 
-  /// Until they are detached. A second attachment would share the epoch of the first, and so could
-  /// write over spans that may yet be committed.
-  private final Map<Long, CompletableFuture<Ack>> attached = new TreeMap<>();
+  /// Of all writers of the gateway, until they are detached. A second attachment would share the
+  /// epoch of the first, and so could write over spans that may yet be committed.
+  private final Map<Long, CompletableFuture<Ack>> attached;
 
   private @Nullable OpenSegment current;
   private CompletableFuture<Ack> allocation = completedFuture(Ack.OK);
   private long failedSegment;
   private long avoided;
 
-  FileSegmentWriter(FileClientContext context, Gateway gateway, RedundancyPolicy redundancy) {
+  FileSegmentWriter(
+      FileClientContext context,
+      Gateway gateway,
+      RedundancyPolicy redundancy,
+      boolean forCompaction,
+      Map<Long, CompletableFuture<Ack>> attached) {
+    this.forCompaction = forCompaction;
+    this.attached = attached;
     this.context = context;
     this.gateway = gateway;
     this.redundancy = redundancy;
@@ -260,7 +267,14 @@ final class FileSegmentWriter {
       var span = new FileSpan(open.id, offset, (int) bytes.byteSize(), checksums);
       var written = new ClusterFileChange.WrittenSpan(span, open.volume.lease().epoch());
       return FileClientContext.recover(
-          context.change(change.apply(written)),
+          context
+              .change(change.apply(written))
+              .thenApply(reply -> {
+                if (Boolean.TRUE.equals(reply.closesSegment())) {
+                  retire(open);
+                }
+                return reply;
+              }),
           failure ->
               failure.code() == Code.LEASE_LOST
                   ? retryElsewhere(open, failure)
@@ -284,9 +298,10 @@ final class FileSegmentWriter {
         return begin();
       }
       // To a caller NOT_FOUND would mean the file or the upload, and STALE its precondition.
-      return ClusterException.failure(
-          failure.code() == Code.NO_SPACE ? Code.NO_SPACE : Code.FAILED,
-          "cannot write file data: " + failure.getMessage());
+      return failure.code() == Code.NO_SPACE
+          ? failedFuture(failure)
+          : ClusterException.failure(
+              Code.FAILED, "cannot write file data: " + failure.getMessage());
     }
   }
 
@@ -295,16 +310,27 @@ final class FileSegmentWriter {
     avoid.add(failedSegment);
     avoid.add(avoided);
     return context
-        .callMaster(new ClusterFileRequest.AllocateSegment(redundancy, avoid))
-        .thenCompose(taken ->
-            gateway
-                .attachAsync(FileSegment.volume(taken.segment()))
-                .thenCompose(volume -> openSegment(taken.segment(), volume)));
+        .callMaster(
+            new ClusterFileRequest.AllocateSegment(redundancy, avoid, forCompaction ? true : null))
+        .thenCompose(taken -> attach(taken.segment()));
+  }
+
+  private CompletableFuture<Ack> attach(long id) {
+    if (attached.putIfAbsent(id, new CompletableFuture<>()) != null) {
+      return ClusterException.failure(Code.LEASE_LOST, "segment " + id + " has another writer");
+    }
+    return FileClientContext.recover(
+            gateway.attachAsync(FileSegment.volume(id)),
+            failure -> {
+              removeWhenDetached(id, completedFuture(Ack.OK));
+              return failedFuture(failure);
+            })
+        .thenCompose(volume -> openSegment(id, volume));
   }
 
   /// Fetches the segment's end under the lease, when no earlier writer can change it.
   private CompletableFuture<Ack> openSegment(long id, AttachedVolume volume) {
-    attached.put(id, new CompletableFuture<>());
+
     var reply =
         volume.isReadOnly()
             ? ClusterException.<FileSegment>failure(Code.LEASE_LOST, "segment " + id + " is sealed")

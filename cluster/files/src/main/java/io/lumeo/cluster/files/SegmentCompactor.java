@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /// Copies live spans out of sparse segments so that the masters can delete the segments. It is an
 /// ordinary writer: each span moves in one command after its copy is flushed.
@@ -40,19 +41,20 @@ final class SegmentCompactor {
     this.writers = writers;
   }
 
+  /// Returns a segment to [#evacuate], or 0 if there is none.
+  ///
+  /// @param below see [ClusterFileRequest.ClaimSparseSegment]
+  CompletableFuture<Long> claim(@Nullable Long below) {
+    return context
+        .callMaster(new ClusterFileRequest.ClaimSparseSegment(below))
+        .thenApply(ClusterFileRequest.SegmentAssignment::segment);
+  }
+
   /// Compacts one sparse segment. Returns false if there is none.
   CompletableFuture<Boolean> compactOne() {
-    return context
-        .callMaster(new ClusterFileRequest.ClaimSparseSegment())
-        .thenCompose(taken -> {
-          var result = new CompletableFuture<Boolean>();
-          if (taken.segment() == 0) {
-            result.complete(false);
-          } else {
-            compact(taken.segment(), 0, result);
-          }
-          return result;
-        });
+    return claim(null)
+        .thenCompose(segment ->
+            segment == 0 ? completedFuture(false) : evacuate(segment).thenApply(_ -> true));
   }
 
   /// Moves all spans out of a segment, sparse or not, verifying their upload checksums. A span with

@@ -169,9 +169,10 @@ class ClusterFileStorePrefetchTest implements RpcTransport {
               FILE.id(),
               Instant.EPOCH,
               FILE,
-              new ClusterFileRequest.BucketState("b", DirectoryStorageRule.DEFAULT, value));
+              new ClusterFileRequest.BucketState("b", DirectoryStorageRule.DEFAULT, value),
+              null);
       case ClusterFileRequest.ApplyChange _ ->
-          new ClusterFileRequest.ChangeReply(0, Instant.EPOCH, null, null);
+          new ClusterFileRequest.ChangeReply(0, Instant.EPOCH, null, null, null);
       case DatanodeRequest.Read _ -> new DatanodeRequest.DataReply(MemorySegment.ofArray(DATA));
       default -> throw new AssertionError("unexpected request " + request);
     };

@@ -164,7 +164,15 @@ public sealed interface ClusterMetadataCommand {
   /// it has no replicas. For a shared slot, the generation is reserved for a child instead, which
   /// is created on the parent's current replicas unless one is already pending; the slot is not
   /// changed yet. Returns the pid.
-  record BeginOpen(String volume, long epoch, int slot) implements ClusterMetadataCommand {}
+  ///
+  /// @param mayUseReserve for a segment, whose writer the leader has admitted; since protocol 1.3
+  record BeginOpen(String volume, long epoch, int slot, boolean mayUseReserve)
+      implements ClusterMetadataCommand {
+    /// Keeps a new extent out of the reserve.
+    public BeginOpen(String volume, long epoch, int slot) {
+      this(volume, epoch, slot, false);
+    }
+  }
 
   /// Commits the pending generation with the given current replicas and opens the extent. A child
   /// replaces its parent in the slot.

@@ -55,6 +55,7 @@ public final class ClusterMetadataCommandCodec {
       case ClusterMetadataCommand.Batch c ->
           c.commands().stream().anyMatch(ClusterMetadataCommandCodec::requiresThirdVersion);
       case ClusterMetadataCommand.ChangeVolumes c -> c.change().setsHolders();
+      case ClusterMetadataCommand.BeginOpen c -> c.mayUseReserve();
       case ClusterMetadataCommand.ChangeFiles c -> c.isolatesBuckets() || inherits(c.change());
       default -> false;
     };
@@ -136,7 +137,10 @@ public final class ClusterMetadataCommandCodec {
               .number(c.resumeEpoch());
       case ClusterMetadataCommand.EndLease c -> out.number(12).text(c.volume()).number(c.epoch());
       case ClusterMetadataCommand.BeginOpen c ->
-          out.number(13).text(c.volume()).number(c.epoch()).number(c.slot());
+          out.number(c.mayUseReserve() ? 46 : 13)
+              .text(c.volume())
+              .number(c.epoch())
+              .number(c.slot());
       case ClusterMetadataCommand.CommitOpen c ->
           out.number(14)
               .text(c.volume())
@@ -212,7 +216,8 @@ public final class ClusterMetadataCommandCodec {
           new ClusterMetadataCommand.GrantLease(
               in.text(), in.text(), in.text(), in.number(), in.number(), in.number());
       case 12 -> new ClusterMetadataCommand.EndLease(in.text(), in.number());
-      case 13 -> new ClusterMetadataCommand.BeginOpen(in.text(), in.number(), in.integer());
+      case 13, 46 ->
+          new ClusterMetadataCommand.BeginOpen(in.text(), in.number(), in.integer(), kind == 46);
       case 14 ->
           new ClusterMetadataCommand.CommitOpen(
               in.text(), in.number(), in.integer(), in.number(), in.number(), in.texts());

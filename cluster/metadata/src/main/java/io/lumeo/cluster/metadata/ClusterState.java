@@ -51,6 +51,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
@@ -540,6 +541,25 @@ public final class ClusterState {
   /// Returns the number of datanodes that accept new replicas if they have free space.
   public int nodesInService() {
     return new ReplicaPlacementPolicy(tables).inService();
+  }
+
+  /// Returns the free bytes of each datanode in service.
+  ///
+  /// @param withReserve whether its reserve counts as free; if not, a result may be negative
+  public Map<String, Long> freeBytes(boolean withReserve) {
+    var free = new TreeMap<String, Long>();
+    for (var node : tables.nodes.values()) {
+      if (node.acceptsReplicas() && node.space.validBytes() > 0) {
+        free.put(node.id(), node.space.freeBytes(withReserve));
+      }
+    }
+    return free;
+  }
+
+  /// Returns the free bytes of one datanode outside its reserve, which may be negative.
+  public long freeBytes(String node) {
+    var row = tables.nodes.get(node);
+    return row == null ? 0 : row.space.freeBytes(false);
   }
 
   /// Returns the datanodes without which a degraded extent of a leased volume would fall below its

@@ -19,6 +19,7 @@ import io.lumeo.cluster.protocol.files.FileSpan;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
 import java.time.Instant;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -28,6 +29,7 @@ import java.util.TreeSet;
 /// A read-only view of the file metadata on the heap; [FileNamespace] has the rest. Do not retain
 /// it: loading a snapshot replaces the underlying tables. Not thread-safe.
 public final class FileMetadataView {
+  private static final int MAX_COPIED_PER_FREED = 16;
 
   private static final int PAGE_ROWS = 1000;
   private static final int PAGE_PROPERTIES = 50;
@@ -166,6 +168,24 @@ public final class FileMetadataView {
         .filter(row -> (row.spanCount == 0) == empty && !tables.backups.isHeld(row))
         .map(row -> row.id)
         .toList();
+  }
+
+  /// Returns the segments below an id that are worth compacting if space is scarce, newest first.
+  public List<Long> segmentsWithGarbage(long below) {
+    return files.segments.values().stream()
+        .filter(row -> row.id < below && row.spanCount > 0 && !tables.backups.isHeld(row))
+        .filter(row ->
+            row.garbageBytes(tables.geometry)
+                >= Math.max(row.liveBytes / MAX_COPIED_PER_FREED, tables.geometry.blockBytes()))
+        .map(row -> row.id)
+        .sorted(Comparator.reverseOrder())
+        .toList();
+  }
+
+  /// Returns the bytes that compacting a segment would write; 0 if it is gone.
+  public long bytesToCopy(long segment) {
+    var row = files.segments.get(segment);
+    return row == null ? 0 : row.endBytes - row.garbageBytes(tables.geometry);
   }
 
   /// Returns the number of held segments. They may contain files uploaded after the backup from

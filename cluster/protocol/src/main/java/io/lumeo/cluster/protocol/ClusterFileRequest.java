@@ -32,8 +32,14 @@ public sealed interface ClusterFileRequest<R extends Record> extends ClusterRequ
   /// @param id the id of the created object
   /// @param version the version with this id, if the object is a version and still exists
   /// @param bucket that of the version, if any; since protocol 1.2
+  /// @param closesSegment true if the writer must upload no more to the segment, because one of its
+  ///   datanodes is full; since protocol 1.3
   record ChangeReply(
-      long id, Instant at, @Nullable FileVersion version, @Nullable BucketState bucket) {}
+      long id,
+      Instant at,
+      @Nullable FileVersion version,
+      @Nullable BucketState bucket,
+      @Nullable Boolean closesSegment) {}
 
   /// The versioning of a top-level directory just after a change, which S3 needs for its response.
   /// The commit has confirmed the leadership, so this saves two linearizable queries.
@@ -140,7 +146,10 @@ public sealed interface ClusterFileRequest<R extends Record> extends ClusterRequ
 
   /// Returns an idle segment with free space, creating one if necessary. The caller attaches its
   /// volume.
-  record AllocateSegment(RedundancyPolicy redundancy, List<Long> avoid)
+  ///
+  /// @param forCompaction true to use the datanodes' reserve if necessary; since protocol 1.3
+  record AllocateSegment(
+      RedundancyPolicy redundancy, List<Long> avoid, @Nullable Boolean forCompaction)
       implements ClusterFileRequest<SegmentAssignment> {}
 
   /// The id of a segment, or 0 for none.
@@ -159,8 +168,13 @@ public sealed interface ClusterFileRequest<R extends Record> extends ClusterRequ
   /// ones.
   record Collect() implements ClusterFileRequest<ClusterFileStats> {}
 
-  /// Claims a sealed segment that is mostly garbage and is not being compacted.
-  record ClaimSparseSegment() implements ClusterFileRequest<SegmentAssignment> {}
+  /// Claims a sealed segment that is mostly garbage and is not being compacted. Fails with
+  /// `NO_SPACE` if none of them can be copied.
+  ///
+  /// @param below if not null, claims the newest segment with a lower id that is worth compacting
+  ///   on a nearly full datanode; since protocol 1.3
+  record ClaimSparseSegment(@Nullable Long below)
+      implements ClusterFileRequest<SegmentAssignment> {}
 
   /// Lists a page of a segment's spans; empty if the segment was deleted.
   record ListSpans(long segment, int fromOffset) implements ClusterFileRequest<SpanPage> {}

@@ -244,6 +244,18 @@ public record ClusterFileService(SelectedCluster cluster) {
     return outcome;
   }
 
+  /// Permanently deletes the files in the trash, after confirmation.
+  ///
+  /// @throws StorageSystemException if the cluster is unreachable or rejects the request
+  /// @throws IOException if the caller declines or the audit log cannot be written
+  public FileChangeResult emptyTrash() throws StorageSystemException, IOException {
+    return change(
+        "file.delete",
+        "empty the trash",
+        (changes, bar) ->
+            RecursiveFileOperation.ofTrash(changes.files(), bar).purge(cluster.context()));
+  }
+
   /// Frees the space of deleted files now.
   ///
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request

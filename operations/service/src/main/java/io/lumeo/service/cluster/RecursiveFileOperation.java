@@ -14,6 +14,7 @@ import io.lumeo.service.cluster.FileChangePlanner.ConfirmedFileChange;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /// Deletes or restores all files of a directory, one at a time. The files are counted first, and
@@ -40,13 +41,28 @@ final class RecursiveFileOperation {
   private final VersionedFileStore files;
   private final String directory;
   private final ProgressMonitor progress;
+  private final Predicate<FileVersion> selected;
   private long done;
 
   /// @param directory ends with a slash, or is empty for all files
   RecursiveFileOperation(VersionedFileStore files, String directory, ProgressMonitor progress) {
+    this(files, directory, progress, _ -> true);
+  }
+
+  private RecursiveFileOperation(
+      VersionedFileStore files,
+      String directory,
+      ProgressMonitor progress,
+      Predicate<FileVersion> selected) {
+    this.selected = selected;
     this.files = files;
     this.directory = directory;
     this.progress = progress;
+  }
+
+  /// Selects the whole trash, but no version that a rule or bucket keeps.
+  static RecursiveFileOperation ofTrash(VersionedFileStore files, ProgressMonitor progress) {
+    return new RecursiveFileOperation(files, "", progress, FileVersion::trashed);
   }
 
   /// Always requires confirmation.
@@ -141,7 +157,7 @@ final class RecursiveFileOperation {
     var versions = new ArrayList<FileVersion>();
     for (var query = FileListingQuery.of(scope, directory, ""); query != null; ) {
       var page = files.list(query);
-      for (var version : page.files()) {
+      for (var version : page.files().stream().filter(selected).toList()) {
         if (!versions.isEmpty() && !versions.getFirst().path().equals(version.path())) {
           step.apply(versions);
           versions.clear();

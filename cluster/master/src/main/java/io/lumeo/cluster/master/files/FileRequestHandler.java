@@ -103,8 +103,8 @@ public final class FileRequestHandler {
           collector.renewUploads(pendingUploads);
       case ClusterFileRequest.Collect _ ->
           collector.collectNow().thenCompose(_ -> read(FileMetadataView::totals));
-      case ClusterFileRequest.ClaimSparseSegment _ ->
-          completedFuture(new ClusterFileRequest.SegmentAssignment(allocator.claimForCompaction()));
+      case ClusterFileRequest.ClaimSparseSegment(var below) ->
+          allocator.claimForCompaction(below).thenApply(ClusterFileRequest.SegmentAssignment::new);
       case ClusterFileRequest.ListSpans(var id, var from) -> {
         allocator.renewCompactionClaim(id);
         yield query(files -> files.spans(id, from))
@@ -140,7 +140,11 @@ public final class FileRequestHandler {
     return term.propose(new ClusterMetadataCommand.ChangeFiles(id, change, at))
         .thenApply(applied ->
             new ClusterFileRequest.ChangeReply(
-                applied.pid(), at, applied.file(), bucketOf(applied.file())));
+                applied.pid(),
+                at,
+                applied.file(),
+                bucketOf(applied.file()),
+                allocator.onCommitted(change) ? true : null));
   }
 
   private ClusterFileRequest.@Nullable BucketState bucketOf(@Nullable FileVersion file) {

@@ -10,6 +10,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.ReplicatedLog;
+import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.problem.RemedyAction;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -71,13 +72,15 @@ final class ProposalBatcher {
   /// Every master must apply an entry in the same way, so the entry names its semantics.
   private ClusterMetadataCommand newestSupported(
       ClusterMetadataCommand command, ProtocolVersion oldest) {
-    if (command instanceof ClusterMetadataCommand.ChangeFiles(var id, var change, var at, _)) {
-      var newest = new ClusterMetadataCommand.ChangeFiles(id, change, at, true);
-      if (!oldest.isBefore(settings.requiredVersion().apply(newest))) {
-        return newest;
-      }
-    }
-    return command;
+    var newest =
+        switch (command) {
+          case ClusterMetadataCommand.ChangeFiles c ->
+              new ClusterMetadataCommand.ChangeFiles(c.id(), c.change(), c.at(), true);
+          case ClusterMetadataCommand.BeginOpen c when FileSegment.isSegment(c.volume()) ->
+              new ClusterMetadataCommand.BeginOpen(c.volume(), c.epoch(), c.slot(), true);
+          default -> command;
+        };
+    return oldest.isBefore(settings.requiredVersion().apply(newest)) ? command : newest;
   }
 
   private void send() {

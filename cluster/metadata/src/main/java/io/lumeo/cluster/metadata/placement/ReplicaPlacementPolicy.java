@@ -64,15 +64,20 @@ public final class ReplicaPlacementPolicy {
   /// datanode that accepts no replicas is replaced.
   ///
   /// @param child whether to place a child of the extent, which may use the reserve and incur debt
+  /// @param mayUseReserve whether to fall back to the reserve; true for a child
   /// @throws ClusterException `BUSY` if too few datanodes are in service, `NO_SPACE` if too few
   ///   have free space
   public List<DatanodeRow> forFirstWrite(
-      ClusterVolumeRow volume, ExtentRow extent, ExtentProvisioningType provisioning, boolean child)
+      ClusterVolumeRow volume,
+      ExtentRow extent,
+      ExtentProvisioningType provisioning,
+      boolean child,
+      boolean mayUseReserve)
       throws ClusterException {
     int minReplicas = volume.volume.options().minReplicas();
     var nodes =
         fillPlacement(extent, requirement(provisioning, child), DatanodeRow::acceptsReplicas);
-    if (child && nodes.size() < extent.targetReplicas()) {
+    if (mayUseReserve && nodes.size() < extent.targetReplicas()) {
       nodes =
           fillPlacement(
               extent, requirement(ExtentProvisioningType.THIN, true), DatanodeRow::acceptsReplicas);

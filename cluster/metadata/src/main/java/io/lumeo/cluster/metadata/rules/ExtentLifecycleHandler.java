@@ -46,7 +46,8 @@ final class ExtentLifecycleHandler {
         inSlot.generation > 0
             ? tables.located(inSlot)
             : new ReplicaPlacementPolicy(tables)
-                .forFirstWrite(row, inSlot, inSlot.admittedProvisioning(), false);
+                .forFirstWrite(
+                    row, inSlot, inSlot.admittedProvisioning(), false, command.mayUseReserve());
     reserveGeneration(row, inSlot, nodes);
     return inSlot.pid;
   }
@@ -156,7 +157,7 @@ final class ExtentLifecycleHandler {
         parent.generation > 0
             ? tables.current(parent)
             : placement.forFirstWrite(
-                row, begun == null ? parent : begun, row.volume.requiredProvisioning(), true);
+                row, begun == null ? parent : begun, row.volume.requiredProvisioning(), true, true);
     if (begun != null) {
       reserveGeneration(row, begun, nodes);
       return begun;

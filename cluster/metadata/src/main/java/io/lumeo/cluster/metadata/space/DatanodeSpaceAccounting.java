@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Space accounting for one datanode: its last report, and totals over its assigned replicas.
 public final class DatanodeSpaceAccounting {
-  /// The share of capacity that is reserved for repair and copy-on-write.
+  /// The share of capacity that is reserved for repair, compaction and copy-on-write.
   public static final int RESERVE_PERCENT = 20;
 
   private final ExtentGeometry geometry;
@@ -143,7 +143,12 @@ public final class DatanodeSpaceAccounting {
   }
 
   public boolean hasCapacity(long bytes, boolean mayUseReserve) {
-    return committedBytes() + bytes <= validBytes - (mayUseReserve ? 0 : reserveBytes());
+    return bytes <= freeBytes(mayUseReserve);
+  }
+
+  /// Negative if more than that capacity is committed.
+  public long freeBytes(boolean withReserve) {
+    return validBytes - (withReserve ? 0 : reserveBytes()) - committedBytes();
   }
 
   public int pinnedExtents() {

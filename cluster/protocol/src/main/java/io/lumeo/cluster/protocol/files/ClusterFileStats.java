@@ -18,4 +18,9 @@ public record ClusterFileStats(
     long liveBytes,
     long garbageBytes,
     long sparseSegments,
-    long memoryBytes) {}
+    long memoryBytes) {
+  /// The bytes of the trash, old versions and unfinished uploads; too low if files share data.
+  public long minRetainedBytes() {
+    return Math.max(0, liveBytes - fileBytes);
+  }
+}
