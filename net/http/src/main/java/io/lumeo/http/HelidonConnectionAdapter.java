@@ -3,7 +3,6 @@ package io.lumeo.http;
 import io.helidon.common.buffers.BufferData;
 import io.helidon.common.buffers.DataReader;
 import io.helidon.common.buffers.DataWriter;
-import io.helidon.common.buffers.LazyString;
 import io.helidon.common.context.Context;
 import io.helidon.common.socket.PeerInfo;
 import io.helidon.common.socket.PlainSocket;
@@ -22,12 +21,10 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.net.Socket;
-import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.function.Supplier;
 
 /// Adapts a connection accepted by another listener to Helidon's HTTP/1.1 implementation.
 final class HelidonConnectionAdapter implements ConnectionContext, ListenerContext, DataWriter {
@@ -57,7 +54,7 @@ final class HelidonConnectionAdapter implements ConnectionContext, ListenerConte
     this.out = out;
     this.config = config;
     this.router = Router.builder().addRouting(routing).build();
-    this.reader = new Utf8HeaderReader(this::read);
+    this.reader = DataReader.create(this::read);
   }
 
   private byte[] read() {
@@ -189,18 +186,5 @@ final class HelidonConnectionAdapter implements ConnectionContext, ListenerConte
   @Override
   public DirectHandlers directHandlers() {
     return config.directHandlers().orElseThrow();
-  }
-
-  /// Helidon decodes header values as ASCII, which loses the bytes that an S3 client has signed.
-  private static final class Utf8HeaderReader extends DataReader {
-    @SuppressWarnings("removal") // its factory method allows no subclass
-    Utf8HeaderReader(Supplier<byte[]> source) {
-      super(source);
-    }
-
-    @Override
-    public LazyString readLazyString(Charset charset, int lengthBytes) {
-      return super.readLazyString(StandardCharsets.UTF_8, lengthBytes);
-    }
   }
 }

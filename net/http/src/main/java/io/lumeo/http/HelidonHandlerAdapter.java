@@ -23,7 +23,9 @@ import java.lang.System.Logger.Level;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnixDomainSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
+import java.util.stream.Collectors;
 import org.slf4j.MDC;
 
 /// Converts Helidon's request to a [HttpServerRequest], calls the handler, and sends its
@@ -31,9 +33,13 @@ import org.slf4j.MDC;
 record HelidonHandlerAdapter(
     HttpServer.Handler handler, TrustedProxies proxies, HttpConnectionLimiter connections) {
   private static final Logger LOG = System.getLogger(HelidonHandlerAdapter.class.getName());
+  private static final int UNDECODABLE = 0xFFFD;
 
   /// Each connection has its own thread, and Helidon exposes its reader only to listeners.
   private static final ThreadLocal<DataReader> READER = new ThreadLocal<>();
+
+  /// Helidon decodes header values as ASCII, which loses the UTF-8 that an S3 client has signed.
+  private static final ThreadLocal<String> RAW_HEADERS = new ThreadLocal<>();
 
   /// Also calls the debug logger that it replaces. With two listeners, Helidon passes the headers
   /// to neither.
@@ -45,6 +51,7 @@ record HelidonHandlerAdapter(
         @Override
         public void prologue(ConnectionContext context, HttpPrologue prologue) {
           log.prologue(context, prologue);
+          RAW_HEADERS.set(peekHeaders(context.dataReader()));
         }
 
         @Override
@@ -115,7 +122,9 @@ record HelidonHandlerAdapter(
 
     var fields = new HashMap<String, String>();
     for (var header : received.headers()) {
-      fields.put(header.headerName().lowerCase(), String.join(",", header.allValues()));
+      var name = header.headerName().lowerCase();
+      var value = String.join(",", header.allValues());
+      fields.put(name, value.indexOf(UNDECODABLE) < 0 ? value : utf8Value(name));
     }
     var forwarded = received.headers().values(HeaderNames.create(TrustedProxies.FORWARDED_FOR));
     var prologue = received.prologue();
@@ -236,5 +245,33 @@ record HelidonHandlerAdapter(
       }
       return out;
     }
+  }
+
+  /// Returns the header lines without consuming them, or nothing if they are too long.
+  private static String peekHeaders(DataReader reader) {
+    int scanned = 0;
+    boolean isLineEmpty = true;
+    while (scanned < HttpServer.MAX_HEADERS_KIB << 10) {
+      int length = Math.clamp(reader.available(), scanned + 1, scanned + 2048);
+      var bytes = reader.getBuffer(length);
+      for (; scanned < length; scanned++) {
+        int next = bytes.get(scanned);
+        if (next == '\n' && isLineEmpty) {
+          return bytes.readString(scanned, StandardCharsets.UTF_8);
+        }
+        isLineEmpty = next == '\n' || (isLineEmpty && next == '\r');
+      }
+    }
+    return "";
+  }
+
+  private static String utf8Value(String name) {
+    var prefix = name + ":";
+    return RAW_HEADERS
+        .get()
+        .lines()
+        .filter(line -> line.regionMatches(true, 0, prefix, 0, prefix.length()))
+        .map(line -> line.substring(prefix.length()).trim())
+        .collect(Collectors.joining(","));
   }
 }
