@@ -145,15 +145,20 @@ final class S3Handler implements HttpServer.Handler {
       // A change must not be decided by a bucket's versioning state of many seconds ago.
       files = prefetch(signature.keyId(), names[0], key);
     }
-    return new S3Router(files, clock)
-        .dispatch(
-            new S3RequestContext(
-                request,
-                issued.key(),
-                names[0],
-                key,
-                new VerifyingPayloadStream(request, chain),
-                logger));
+    var response =
+        new S3Router(files, clock)
+            .dispatch(
+                new S3RequestContext(
+                    request,
+                    issued.key(),
+                    names[0],
+                    key,
+                    new VerifyingPayloadStream(request, chain),
+                    logger));
+    if (response.body() instanceof S3ObjectOperations.Download) {
+      admitted.release().run();
+    }
+    return response;
   }
 
   /// Fetches all metadata that a typical request needs. It is read after the request has arrived

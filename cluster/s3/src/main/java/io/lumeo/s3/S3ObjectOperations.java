@@ -8,6 +8,7 @@ import io.lumeo.s3.S3Exception.Code;
 import io.lumeo.s3.checksum.ChecksumAlgorithm;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.PushbackInputStream;
 import java.util.HashMap;
 import java.util.List;
@@ -102,7 +103,7 @@ final class S3ObjectOperations {
   /// Fetches the first bytes now, so that an unreadable file causes an error response instead of a
   /// closed connection.
   private static InputStream prefetch(InputStream file) throws IOException {
-    var body = new PushbackInputStream(file);
+    var body = new Download(file);
     try {
       int first = body.read();
       if (first >= 0) {
@@ -194,5 +195,20 @@ final class S3ObjectOperations {
     return ChecksumAlgorithm.ChecksumValue.find(file.metadata())
         .map(ChecksumAlgorithm.ChecksumValue::headers)
         .orElse(Map.of());
+  }
+
+  /// The body of an object. The store bounds its memory, so sending it needs no request slot.
+  static final class Download extends PushbackInputStream {
+    Download(InputStream file) {
+      super(file);
+    }
+
+    @Override
+    public long transferTo(OutputStream out) throws IOException {
+      int unread = buf.length - pos;
+      out.write(buf, pos, unread);
+      pos = buf.length;
+      return unread + in.transferTo(out);
+    }
   }
 }

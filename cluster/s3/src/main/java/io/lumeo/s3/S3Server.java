@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// bodies only as a [VerifyingPayloadStream].
 public final class S3Server implements AutoCloseable {
   private final HttpServer server =
-      new HttpServer(HttpServer.Profile.FILES, HttpLimits.DEFAULT, Set.of());
+      new HttpServer(HttpServer.Profile.FILES, HttpLimits.OBJECT_STORE, Set.of());
 
   private S3Server() {}
 

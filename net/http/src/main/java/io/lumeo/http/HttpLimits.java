@@ -11,4 +11,8 @@ import java.time.Duration;
 /// @param transferTimeout how long a client may take to send a body, or may stop reading a response
 public record HttpLimits(int anonymous, int perAddress, int perAccount, Duration transferTimeout) {
   public static final HttpLimits DEFAULT = new HttpLimits(1000, 250, 500, Duration.ofMinutes(1));
+
+  /// All readers of a presigned URL share an account.
+  public static final HttpLimits OBJECT_STORE =
+      new HttpLimits(1000, 250, 2000, Duration.ofMinutes(1));
 }

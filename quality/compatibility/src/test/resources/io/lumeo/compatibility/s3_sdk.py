@@ -143,6 +143,21 @@ class S3(unittest.TestCase):
         self.assertEqual("attachment; filename*=UTF-8''Gr%C3%B6%C3%9Fe.pdf",
                          s3.head_object(Bucket="unicode", Key="k")["ContentDisposition"])
 
+    def test_stalled_downloads_hold_up_no_other_request(self):
+        s3.create_bucket(Bucket="popular")
+        body = os.urandom(16 * MIB)
+        s3.put_object(Bucket="popular", Key="k", Body=body)
+        url = s3.generate_presigned_url("get_object", {"Bucket": "popular", "Key": "k"})
+        with contextlib.ExitStack() as stack:
+            responses = []
+            for _ in range(100):
+                connection = stack.enter_context(contextlib.closing(connect()))
+                connection.request("GET", url.removeprefix(os.environ["HTTP"]))
+                responses.append(connection.getresponse())
+                self.assertEqual(200, responses[-1].status)
+            s3.put_object(Bucket="popular", Key="other", Body=b"other")
+            self.assertEqual(body, responses[0].read())
+
     def test_absent_settings_are_not_configured(self):
         self.refused("NoSuchBucket", s3.get_bucket_policy, Bucket="settings")
         s3.create_bucket(Bucket="settings")

@@ -33,6 +33,7 @@ public final class AsyncFileClient {
   private final Gateway gateway;
   private final FileSegmentReader reader;
   private final SegmentCompactor compactor;
+  private final DownloadCache downloads = new DownloadCache(256L << 20);
   private final Map<WriterKey, FileSegmentWriter> writers = new LinkedHashMap<>();
   private final Map<Long, CompletableFuture<Ack>> attached = new TreeMap<>();
   private @Nullable CompletableFuture<ClusterFileRequest.RuleList> rules;
@@ -130,6 +131,10 @@ public final class AsyncFileClient {
 
   EventLoop loop() {
     return context.loop();
+  }
+
+  DownloadCache downloads() {
+    return downloads;
   }
 
   ExtentGeometry geometry() {

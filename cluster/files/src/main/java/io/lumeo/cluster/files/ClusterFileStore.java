@@ -46,7 +46,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The [VersionedFileStore] of a cluster: a blocking wrapper around [AsyncFileClient]. An upload
-/// uses up to 24 MiB of memory and a download up to 12 MiB. Thread-safe.
+/// uses up to 24 MiB of memory, and all downloads together up to 256 MiB. Thread-safe.
 public final class ClusterFileStore implements VersionedFileStore, Closeable {
   private static final System.Logger LOG = System.getLogger(ClusterFileStore.class.getName());
 
@@ -164,7 +164,13 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
           "the range at offset %d with length %d is outside file %s of %d bytes"
               .formatted(offset, lengthBytes, file.path(), file.sizeBytes()));
     }
-    return new FileDownloadStream(bridge, reader(file), windowBytes(), offset, lengthBytes);
+    var reader = reader(file);
+    return new FileDownloadStream(
+        client.downloads(),
+        (position, length) -> bridge.start(() -> reader.read(position, length)),
+        FileSpan.chunkBytes(client.geometry()),
+        offset,
+        lengthBytes);
   }
 
   /// Verifies every replica of a file. Adjacent defects are merged.
@@ -562,7 +568,7 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
   }
 
   private int windowBytes() {
-    return 4 * FileSpan.chunkBytes(client.geometry());
+    return FileDownloadStream.CHUNKS_PER_WINDOW * FileSpan.chunkBytes(client.geometry());
   }
 
   private <R extends Record> R call(ClusterFileRequest<R> request) throws IOException {

@@ -10,34 +10,41 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
-/// An input stream over a range of a file. It prefetches the next window while the current one is
-/// consumed.
+/// An input stream over a range of a file. Between reads, all its data is in the [DownloadCache].
 final class FileDownloadStream extends InputStream {
-  private final EventLoopBridge bridge;
-  private final FileVersionReader reader;
-  private final int windowBytes;
+  static final int CHUNKS_PER_WINDOW = 4;
+  private static final int WINDOWS = 2;
+
+  /// What a consumer that blocks can hold.
+  private static final int TRANSFER_BYTES = 64 << 10;
+
+  /// See [FileVersionReader#read].
+  interface RangeReader {
+    CompletableFuture<List<ByteBuffer>> read(long position, int lengthBytes);
+  }
+
+  private record Window(long end, DownloadCache.Entry entry) {}
+
+  private final DownloadCache cache;
+  private final RangeReader reader;
+  private final int chunkBytes;
   private final long end;
-  private final Deque<CompletableFuture<List<ByteBuffer>>> ahead = new ArrayDeque<>();
-  private final Deque<ByteBuffer> received = new ArrayDeque<>();
-  private long requested;
-  private ByteBuffer current = ByteBuffer.allocate(0);
+  private final Deque<Window> windows = new ArrayDeque<>();
+  private long position;
 
   FileDownloadStream(
-      EventLoopBridge bridge,
-      FileVersionReader reader,
-      int windowBytes,
-      long offset,
-      long lengthBytes) {
-    this.bridge = bridge;
+      DownloadCache cache, RangeReader reader, int chunkBytes, long offset, long lengthBytes) {
+    this.cache = cache;
     this.reader = reader;
-    this.windowBytes = windowBytes;
-    this.requested = offset;
+    this.chunkBytes = chunkBytes;
+    this.position = offset;
     this.end = offset + lengthBytes;
   }
 
   @Override
   public int read() throws IOException {
-    return fill() ? Byte.toUnsignedInt(current.get()) : -1;
+    var one = new byte[1];
+    return read(one, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(one[0]);
   }
 
   @Override
@@ -46,51 +53,82 @@ final class FileDownloadStream extends InputStream {
     if (length == 0) {
       return 0;
     }
-    if (!fill()) {
+    if (position == end) {
       return -1;
     }
-    int count = Math.min(length, current.remaining());
-    current.get(target, offset, count);
+    int count = 0;
+    for (var buffer : awaitWindow()) {
+      int part = Math.min(length - count, buffer.remaining());
+      buffer.get(target, offset + count, part);
+      count += part;
+    }
+    position += count;
+    if (position == windows.element().end()) {
+      cache.release(windows.remove().entry());
+    }
     return count;
   }
 
   @Override
-  public int available() {
-    return current.remaining();
-  }
-
-  /// Writes the buffers as they arrived from the datanodes, without copying them.
-  @Override
   public long transferTo(OutputStream out) throws IOException {
-    long total = 0;
-    while (fill()) {
-      out.write(current.array(), current.arrayOffset() + current.position(), current.remaining());
-      total += current.remaining();
-      current.position(current.limit());
+    long total = end - position;
+    var buffer = new byte[(int) Math.min(TRANSFER_BYTES, total)];
+    while (position < end) {
+      out.write(buffer, 0, read(buffer, 0, buffer.length));
     }
     return total;
   }
 
-  private boolean fill() throws IOException {
-    if (!current.hasRemaining() && (!received.isEmpty() || receive())) {
-      current = received.remove();
-    }
-    return current.hasRemaining();
+  @Override
+  public void close() {
+    releaseWindows();
   }
 
-  /// A window that has failed stays first, so that no later read passes over it.
-  private boolean receive() throws IOException {
-    while (ahead.size() < 2 && requested < end) {
-      long position = requested;
-      int length = (int) Math.min(end - position, windowBytes - position % windowBytes);
-      ahead.add(bridge.start(() -> reader.read(position, length)));
-      requested += length;
+  private List<ByteBuffer> awaitWindow() throws IOException {
+    while (true) {
+      readAhead();
+      if (windows.isEmpty()) {
+        int length = lengthAt(position, chunkBytes);
+        windows.add(
+            new Window(
+                position + length,
+                cache.read(memoryBytes(length), () -> reader.read(position, length))));
+      }
+      var buffers = windows.element().entry().await();
+      if (buffers.isPresent()) {
+        return buffers.get();
+      }
+      releaseWindows();
     }
-    if (ahead.isEmpty()) {
-      return false;
+  }
+
+  private void readAhead() {
+    while (windows.size() < WINDOWS && requested() < end) {
+      long from = requested();
+      int length = lengthAt(from, CHUNKS_PER_WINDOW * chunkBytes);
+      var entry = cache.readAhead(memoryBytes(length), () -> reader.read(from, length));
+      if (entry.isEmpty()) {
+        return;
+      }
+      windows.add(new Window(from + length, entry.get()));
     }
-    received.addAll(EventLoopBridge.await(ahead.element()));
-    var _ = ahead.remove();
-    return true;
+  }
+
+  private long requested() {
+    return windows.isEmpty() ? position : windows.getLast().end();
+  }
+
+  private int lengthAt(long from, int unitBytes) {
+    return (int) Math.min(end - from, unitBytes - from % unitBytes);
+  }
+
+  /// Whole chunks are read, and those of a multipart upload need not be aligned.
+  private long memoryBytes(int length) {
+    return (Math.ceilDiv(length, chunkBytes) + 1L) * chunkBytes;
+  }
+
+  private void releaseWindows() {
+    windows.forEach(it -> cache.release(it.entry()));
+    windows.clear();
   }
 }
