@@ -38,6 +38,7 @@ final class FuseStreamingUploader {
     var first =
         base == null ? InputStream.nullInputStream() : files.read(base, 0, base.sizeBytes());
     if (!permits.tryAcquire()) {
+      first.close();
       throw new FuseException(
           Errno.ENFILE,
           MAX_CONCURRENT_UPLOADS
@@ -92,7 +93,7 @@ final class FuseStreamingUploader {
     }
 
     private void run(String path, FilePrecondition precondition) {
-      try {
+      try (first) {
         var version = files.put(path, new PipeInputStream(), 0, metadata, precondition);
         synchronized (this) {
           stored = version;

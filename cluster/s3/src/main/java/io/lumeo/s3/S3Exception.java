@@ -140,7 +140,10 @@ public final class S3Exception extends IOException {
           Code.INSUFFICIENT_STORAGE.exception(
               "the cluster is full; its administrator can add a disk, or free the space of deleted objects with '%s'"
                   .formatted(RemedyAction.FREE_FILE_SPACE.of().command()));
-      case BUSY -> Code.SLOW_DOWN.exception("the cluster is busy; try again");
+      case BUSY ->
+          failure.problem().remedies().isEmpty()
+              ? Code.SLOW_DOWN.exception("the cluster is busy; try again")
+              : Code.SERVICE_UNAVAILABLE.exception(String.valueOf(failure.getMessage()));
       case UNREACHABLE, NOT_LEADER, LEASE_LOST, NO_SESSION, OUT_OF_ORDER ->
           Code.SERVICE_UNAVAILABLE.exception("the cluster is unavailable; try again");
       case DENIED, DAMAGED, FAILED -> internal();

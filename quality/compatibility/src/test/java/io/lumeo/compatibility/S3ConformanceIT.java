@@ -105,6 +105,7 @@ class S3ConformanceIT {
     var ended = new TreeMap<String, Ended>();
     try (var cluster = S3Cluster.start(directory);
         var admin = ClusterAdminClient.open(cluster.nodes().credentials());
+        var passes = Executors.newVirtualThreadPerTaskExecutor();
         var collector = Executors.newSingleThreadScheduledExecutor()) {
       var settings = Files.writeString(directory.resolve("s3tests.conf"), settings(cluster));
       ended.putAll(read(pytest(settings, "not " + WAITING + andSelected, "s3-tests.xml")));
@@ -115,7 +116,10 @@ class S3ConformanceIT {
           .nodes()
           .setWallClock(
               () -> start.plus(Duration.between(start, Instant.now()).multipliedBy(speed)));
-      var _ = collector.scheduleWithFixedDelay(() -> collect(admin), 0, 100, TimeUnit.MILLISECONDS);
+      // Passes overlap, because each waits for downloads after it has expired the versions.
+      var _ =
+          collector.scheduleWithFixedDelay(
+              () -> passes.execute(() -> collect(admin)), 0, 100, TimeUnit.MILLISECONDS);
       ended.putAll(read(pytest(settings, WAITING + andSelected, "s3-tests-lifecycle.xml")));
     }
     assertThat(ended).isNotEmpty();

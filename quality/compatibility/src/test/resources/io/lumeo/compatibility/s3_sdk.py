@@ -145,13 +145,18 @@ class S3(unittest.TestCase):
 
     def test_stalled_downloads_hold_up_no_other_request(self):
         s3.create_bucket(Bucket="popular")
-        body = os.urandom(16 * MIB)
+        body = os.urandom(MIB)
         s3.put_object(Bucket="popular", Key="k", Body=body)
         url = s3.generate_presigned_url("get_object", {"Bucket": "popular", "Key": "k"})
         with contextlib.ExitStack() as stack:
             responses = []
-            for _ in range(100):
+            for _ in range(40):
                 connection = stack.enter_context(contextlib.closing(connect()))
+                # Small packets and a small window keep the kernel from buffering the whole object.
+                connection.sock = socket.socket()
+                connection.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 1000)
+                connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 16384)
+                connection.sock.connect((connection.host, connection.port))
                 connection.request("GET", url.removeprefix(os.environ["HTTP"]))
                 responses.append(connection.getresponse())
                 self.assertEqual(200, responses[-1].status)

@@ -8,6 +8,7 @@ import static io.lumeo.simulation.SimulatedCluster.thick;
 import static io.lumeo.simulation.SimulatedCluster.thin;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
@@ -135,7 +136,7 @@ class ReplicaCountsTest {
   }
 
   @SeededTest(seeds = 4, nightly = 100)
-  void aWaitingUploadResumesWhenItsRuleIsOverridden(Random random) throws IOException {
+  void anUploadWithTooFewDatanodesFailsWithItsRemedy(Random random) throws IOException {
     var it = new ClusterScenario(random, THREE, 1, thin(3));
     var clients = new SimulatedFileClients(it.cluster);
     it.cluster.await(clients.put("gateway-1", "old", filled(8, 1)));
@@ -144,13 +145,17 @@ class ReplicaCountsTest {
     var upload = clients.put("gateway-1", "new", filled(100, 2));
     it.cluster.run(seconds(20));
 
-    assertThat(upload).isNotDone();
+    assertThat(upload).isCompletedExceptionally();
+    var failure = ClusterException.of(upload.exceptionNow());
+    assertThat(failure).hasMessageContaining("1 available, but min-replicas is 2");
     assertThat(it.cluster.await(clients.read("gateway-2", file(it, "old"))))
         .isEqualTo(filled(8, 1));
-    assertThat(override(it)).containsValues("/", "1");
+    assertThat(failure.problem().remedies().getLast().arguments()).containsValues("/", "1");
 
     setRule(it, "", null, 1);
-    assertThat(it.cluster.runUntil(upload::isDone, seconds(10))).isTrue();
+    var lowered =
+        new SimulatedFileClients(it.cluster, it.cluster.state().files().rule("").redundancy());
+    it.cluster.await(lowered.put("gateway-1", "new", filled(100, 2)));
     assertThat(it.cluster.await(clients.read("gateway-2", file(it, "new"))))
         .isEqualTo(filled(100, 2));
   }

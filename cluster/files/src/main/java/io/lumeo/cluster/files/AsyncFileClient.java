@@ -17,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +34,7 @@ public final class AsyncFileClient {
   private final Gateway gateway;
   private final FileSegmentReader reader;
   private final SegmentCompactor compactor;
+  private final DownloadReporter reporter;
   private final DownloadCache downloads = new DownloadCache(256L << 20);
   private final Map<WriterKey, FileSegmentWriter> writers = new LinkedHashMap<>();
   private final Map<Long, CompletableFuture<Ack>> attached = new TreeMap<>();
@@ -55,6 +57,7 @@ public final class AsyncFileClient {
             settings.geometry(),
             settings.timings());
     reader = new FileSegmentReader(context);
+    reporter = new DownloadReporter(context);
     compactor = new SegmentCompactor(context, reader, it -> writer(it, true));
   }
 
@@ -86,7 +89,9 @@ public final class AsyncFileClient {
     return rules.thenApply(all -> DirectoryStorageRule.of(path, all.rules()));
   }
 
-  /// Begins an upload, which follows the replica counts of the rule for `path` if it has to wait.
+  /// Begins an upload.
+  ///
+  /// @param path selects the rule that an error tells the administrator to change
   public PendingUpload newUpload(String path) {
     return new PendingUpload(context, it -> writer(it, false), () -> rule(path));
   }
@@ -94,6 +99,19 @@ public final class AsyncFileClient {
   /// Creates a reader. May be called from any thread.
   public FileVersionReader reader(long version) {
     return new FileVersionReader(context, reader, version);
+  }
+
+  /// Keeps a version readable, even if it is replaced or purged. May be called from any thread.
+  ///
+  /// @return ends the download; further calls have no effect
+  public Runnable beginDownload(long version) {
+    var ended = new AtomicBoolean();
+    context.loop().execute(() -> reporter.onStart(version));
+    return () -> {
+      if (!ended.getAndSet(true)) {
+        context.loop().execute(() -> reporter.onEnd(version));
+      }
+    };
   }
 
   /// Collects garbage, and compacts the segments that no gateway is compacting: the sparse ones,

@@ -168,6 +168,7 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
     return new FileDownloadStream(
         client.downloads(),
         (position, length) -> bridge.start(() -> reader.read(position, length)),
+        client.beginDownload(file.id()),
         FileSpan.chunkBytes(client.geometry()),
         offset,
         lengthBytes);

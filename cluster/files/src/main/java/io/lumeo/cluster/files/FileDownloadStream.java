@@ -27,13 +27,20 @@ final class FileDownloadStream extends InputStream {
 
   private final DownloadCache cache;
   private final RangeReader reader;
+  private final Runnable onEnd;
   private final int chunkBytes;
   private final long end;
   private final Deque<Window> windows = new ArrayDeque<>();
   private long position;
 
   FileDownloadStream(
-      DownloadCache cache, RangeReader reader, int chunkBytes, long offset, long lengthBytes) {
+      DownloadCache cache,
+      RangeReader reader,
+      Runnable onEnd,
+      int chunkBytes,
+      long offset,
+      long lengthBytes) {
+    this.onEnd = onEnd;
     this.cache = cache;
     this.reader = reader;
     this.chunkBytes = chunkBytes;
@@ -66,6 +73,9 @@ final class FileDownloadStream extends InputStream {
     if (position == windows.element().end()) {
       cache.release(windows.remove().entry());
     }
+    if (position == end) {
+      onEnd.run();
+    }
     return count;
   }
 
@@ -81,6 +91,7 @@ final class FileDownloadStream extends InputStream {
 
   @Override
   public void close() {
+    onEnd.run();
     releaseWindows();
   }
 

@@ -15,6 +15,7 @@ import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileSpan;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
+import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -23,7 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.function.Supplier;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /// Appends the spans of concurrent uploads to segments of one [RedundancyPolicy]. It keeps one
@@ -95,17 +96,16 @@ final class FileSegmentWriter {
   ///
   /// @param bytes on the heap, at most [FileSpan#maxBytes]; must not be modified
   /// @param named the header to write if the span ends a file or part
-  /// @param preferred looks up the writer for the span's current rule, to which a waiting span
-  ///   moves
+  /// @param remedies for too few datanodes, given their number
   CompletableFuture<ClusterFileRequest.ChangeReply> store(
       MemorySegment bytes,
       List<Integer> checksums,
       CommitOrder order,
       @Nullable FileSpanHeader named,
-      Supplier<CompletableFuture<FileSegmentWriter>> preferred,
+      IntFunction<CompletableFuture<List<Remedy>>> remedies,
       Function<ClusterFileChange.WrittenSpan, ClusterFileChange> change) {
     return new SpanWrite(
-            bytes, checksums, order, headerFor(bytes, checksums, named), preferred, change)
+            bytes, checksums, order, headerFor(bytes, checksums, named), remedies, change)
         .begin();
   }
 
@@ -147,23 +147,23 @@ final class FileSegmentWriter {
     private final Function<ClusterFileChange.WrittenSpan, ClusterFileChange> change;
     private final @Nullable FileSpanHeader header;
     private final int headerBytes;
-    private final Supplier<CompletableFuture<FileSegmentWriter>> preferred;
+    private final IntFunction<CompletableFuture<List<Remedy>>> remedies;
     private int failures;
-    private @Nullable FileSegmentWriter successor;
+    private boolean isBlocked;
 
     SpanWrite(
         MemorySegment bytes,
         List<Integer> checksums,
         CommitOrder order,
         @Nullable FileSpanHeader header,
-        Supplier<CompletableFuture<FileSegmentWriter>> preferred,
+        IntFunction<CompletableFuture<List<Remedy>>> remedies,
         Function<ClusterFileChange.WrittenSpan, ClusterFileChange> change) {
       this.bytes = bytes;
       this.checksums = checksums;
       this.order = order;
       this.change = change;
       this.header = header;
-      this.preferred = preferred;
+      this.remedies = remedies;
       headerBytes = header == null ? 0 : header.sizeBytes();
     }
 
@@ -213,35 +213,41 @@ final class FileSegmentWriter {
               "timed out writing to the datanodes; see %s"
                   .formatted(RemedyAction.SHOW_CLUSTER.of().command()),
               small ? written : written.thenCompose(_ -> flush(open)));
-      watchRule(durable);
+      watchDatanodes(durable);
       return durable;
     }
 
-    /// Gives up a waiting write once its rule has other replica counts, such as a lower minimum.
-    private void watchRule(CompletableFuture<Ack> write) {
-      var timer =
-          context
-              .loop()
-              .schedule(
-                  context.timings().replica(),
-                  () ->
+    /// Gives up a write that waits while there are too few datanodes for it.
+    private void watchDatanodes(CompletableFuture<Ack> write) {
+      Runnable check =
+          () ->
+              context
+                  .loop()
+                  .onComplete(
                       context
-                          .loop()
-                          .onComplete(
-                              preferred.get(),
-                              writer -> onRuleChecked(write, writer),
-                              _ -> watchRule(write)));
+                          .callMaster(new ClusterFileRequest.CountDatanodes())
+                          .thenCompose(it -> failIfTooFew(write, it.inService())),
+                      _ -> watchDatanodes(write),
+                      _ -> watchDatanodes(write));
+      var timer = context.loop().schedule(context.timings().down(), check);
       context.ignoreResult(FileClientContext.andFinally(write, timer::cancel));
     }
 
-    private void onRuleChecked(CompletableFuture<Ack> write, FileSegmentWriter writer) {
-      if (writer.redundancy.equals(redundancy)) {
-        watchRule(write);
-      } else {
-        successor = writer;
-        write.completeExceptionally(
-            new ClusterException(Code.STALE, "the directory rule has changed"));
+    private CompletableFuture<Ack> failIfTooFew(CompletableFuture<Ack> write, int available) {
+      int minimum = redundancy.counts().minReplicas();
+      if (available >= minimum) {
+        return completedFuture(Ack.OK);
       }
+      return remedies
+          .apply(available)
+          .thenApply(advice -> {
+            isBlocked = !write.isDone();
+            var message =
+                "too few datanodes to store the file: %d available, but min-replicas is %d"
+                    .formatted(available, minimum);
+            write.completeExceptionally(new ClusterException(Code.BUSY, message, null, advice));
+            return Ack.OK;
+          });
     }
 
     /// In this order, or the flush would wait behind the next span's bytes.
@@ -286,9 +292,7 @@ final class FileSegmentWriter {
       failedSegment = open.id;
       open.failed = true;
       retire(open);
-      return successor == null
-          ? retry(failure)
-          : successor.store(bytes, checksums, order, header, preferred, change);
+      return isBlocked ? failedFuture(failure) : retry(failure);
     }
 
     /// Masters that do not answer have been waited for already.

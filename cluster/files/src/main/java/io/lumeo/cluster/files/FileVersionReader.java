@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 /// Reads one version of a file. It asks the masters where its spans are, and asks again when they
 /// cannot be read there: repair, a rebalance or compaction may have moved them.
 ///
-/// Results fail with `NOT_FOUND` once the version is purged and its bytes are gone. For use on the
-/// loop of its [AsyncFileClient].
+/// Results fail with `NOT_FOUND` once the version is purged and its data released, which
+/// [AsyncFileClient#beginDownload] prevents. For use on the loop of its [AsyncFileClient].
 public final class FileVersionReader {
   /// With backoff, the retries outlast a datanode restart.
   private static final int RETRIES = 5;

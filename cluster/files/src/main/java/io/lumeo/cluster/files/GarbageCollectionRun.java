@@ -50,26 +50,17 @@ final class GarbageCollectionRun {
             compactor.claim(below),
             segment -> {
               if (segment != 0) {
-                evacuate(segment, below == null ? null : segment);
+                evacuate(segment, below == null ? null : segment, 0);
               } else if (below == null) {
                 compact(Long.MAX_VALUE, 0);
               } else {
                 sweep(result::complete);
               }
             },
-            failure -> {
-              if (failure.code() == ClusterException.Code.NO_SPACE && waits < MAX_WAITS_FOR_SPACE) {
-                sweep(_ ->
-                    context
-                        .loop()
-                        .schedule(context.timings().scan(), () -> compact(below, waits + 1)));
-              } else {
-                result.completeExceptionally(failure);
-              }
-            });
+            failure -> retryIfFull(failure, waits, () -> compact(below, waits + 1)));
   }
 
-  private void evacuate(long segment, @Nullable Long next) {
+  private void evacuate(long segment, @Nullable Long next, int waits) {
     context
         .loop()
         .onComplete(
@@ -79,7 +70,15 @@ final class GarbageCollectionRun {
               progress.accept(done, Math.max(done, sparse));
               compact(next, 0);
             },
-            result::completeExceptionally);
+            failure -> retryIfFull(failure, waits, () -> evacuate(segment, next, waits + 1)));
+  }
+
+  private void retryIfFull(ClusterException failure, int waits, Runnable retry) {
+    if (failure.code() == ClusterException.Code.NO_SPACE && waits < MAX_WAITS_FOR_SPACE) {
+      sweep(_ -> context.loop().schedule(context.timings().scan(), retry));
+    } else {
+      result.completeExceptionally(failure);
+    }
   }
 
   private void sweep(Consumer<ClusterFileStats> next) {

@@ -4,11 +4,12 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
-import io.lumeo.cluster.protocol.ReplicaCounts;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.FileSpan;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,10 +33,6 @@ public final class PendingUpload {
   private final Function<RedundancyPolicy, FileSegmentWriter> writers;
   private final Supplier<CompletableFuture<DirectoryStorageRule>> rule;
   private final long id;
-
-  /// The counts of the rule when a span last had to wait. They replace those that the upload began
-  /// with.
-  private @Nullable ReplicaCounts latestCounts;
 
   private CompletableFuture<Ack> lastWritten = completedFuture(Ack.OK);
   private CompletableFuture<?> lastCommitted = completedFuture(Ack.OK);
@@ -137,14 +134,9 @@ public final class PendingUpload {
     var order = new FileSegmentWriter.CommitOrder(lastCommitted, () -> written.complete(Ack.OK));
     var committed =
         lastWritten.thenCompose(_ ->
-            writer(redundancy)
-                .store(
-                    bytes,
-                    checksums,
-                    order,
-                    header.apply(checksums),
-                    () -> refreshWriter(redundancy),
-                    change));
+            writers
+                .apply(redundancy)
+                .store(bytes, checksums, order, header.apply(checksums), this::remedies, change));
     // If it fails before it is written, the next is not even begun.
     context
         .loop()
@@ -154,16 +146,21 @@ public final class PendingUpload {
     return committed;
   }
 
-  private FileSegmentWriter writer(RedundancyPolicy redundancy) {
-    return writers.apply(latestCounts == null ? redundancy : redundancy.withCounts(latestCounts));
-  }
-
-  private CompletableFuture<FileSegmentWriter> refreshWriter(RedundancyPolicy redundancy) {
-    return rule.get()
-        .thenApply(latest -> {
-          latestCounts = latest.redundancy().counts();
-          return writer(redundancy);
-        });
+  private CompletableFuture<List<Remedy>> remedies(int datanodes) {
+    var start =
+        RemedyAction.SHOW_CLUSTER
+            .of()
+            .withInstruction("add a datanode, or start those that '{command}' shows as down");
+    return datanodes == 0
+        ? completedFuture(List.of(start))
+        : rule.get()
+            .thenApply(it ->
+                List.of(
+                    start,
+                    RemedyAction.SET_DIRECTORY_MIN_REPLICAS
+                        .of("/" + it.prefix(), datanodes)
+                        .withInstruction(
+                            "to write with less redundancy until then, run '{command}'")));
   }
 
   /// A lost renewal is harmless: many more follow before the upload expires.

@@ -18,6 +18,7 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -122,7 +123,7 @@ final class SegmentCompactor {
                     span.checksums(),
                     FileSegmentWriter.CommitOrder.UNORDERED,
                     header.orElse(null),
-                    () -> completedFuture(writer),
+                    _ -> completedFuture(List.of()),
                     to -> new ClusterFileChange.MoveSpan(span.segment(), span.offset(), to)));
     return FileClientContext.recover(moved.thenApply(_ -> Ack.OK), cause -> skip(span, cause));
   }

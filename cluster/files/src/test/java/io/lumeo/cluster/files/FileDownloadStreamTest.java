@@ -48,6 +48,7 @@ class FileDownloadStreamTest {
           return CompletableFuture.completedFuture(
               List.of(ByteBuffer.wrap(file, (int) position, length)));
         },
+        () -> {},
         CHUNK,
         offset,
         file.length - offset);

@@ -40,9 +40,9 @@ public sealed interface ClusterMetadataCommand {
   ///
   /// @param id an idempotency key, or 0; a retry of a recent change has no effect and gets the same
   ///   result
-  /// @param isolatesBuckets whether it has the semantics of protocol 1.3: the trash is marked, and
-  ///   a bucket's rule sets only its versioning. The leader chooses that once all masters can apply
-  ///   it
+  /// @param isolatesBuckets whether it has the semantics of protocol 1.3: the trash is marked, a
+  ///   removed version's data stays until [ReleaseUnlinked], and a bucket's rule sets only its
+  ///   versioning. The leader chooses that once all masters can apply it
   record ChangeFiles(long id, ClusterFileChange change, Instant at, boolean isolatesBuckets)
       implements ClusterMetadataCommand {
     /// A change with the semantics that every master has.
@@ -58,7 +58,18 @@ public sealed interface ClusterMetadataCommand {
   record LiftFileLimit() implements FileMaintenanceCommand {}
 
   /// Removes those of these versions that are noncurrent and have expired at a time.
-  record ExpireDueVersions(List<Long> versions, Instant at) implements FileMaintenanceCommand {}
+  ///
+  /// @param unlinks whether their data stays until [ReleaseUnlinked]; since protocol 1.3
+  record ExpireDueVersions(List<Long> versions, Instant at, boolean unlinks)
+      implements FileMaintenanceCommand {
+    /// Releases the data at once.
+    public ExpireDueVersions(List<Long> versions, Instant at) {
+      this(versions, at, false);
+    }
+  }
+
+  /// Releases the data of removed versions that nobody downloads. Since protocol 1.3.
+  record ReleaseUnlinked(List<Long> versions) implements FileMaintenanceCommand {}
 
   /// Does the next page of the work that a changed rule has caused.
   record AdvanceFileScans(Instant at) implements FileMaintenanceCommand {}

@@ -56,6 +56,8 @@ public final class ClusterMetadataCommandCodec {
           c.commands().stream().anyMatch(ClusterMetadataCommandCodec::requiresThirdVersion);
       case ClusterMetadataCommand.ChangeVolumes c -> c.change().setsHolders();
       case ClusterMetadataCommand.BeginOpen c -> c.mayUseReserve();
+      case ClusterMetadataCommand.ExpireDueVersions c -> c.unlinks();
+      case ClusterMetadataCommand.ReleaseUnlinked _ -> true;
       case ClusterMetadataCommand.ChangeFiles c -> c.isolatesBuckets() || inherits(c.change());
       default -> false;
     };
@@ -99,7 +101,8 @@ public final class ClusterMetadataCommandCodec {
           out.number(c.isolatesBuckets() ? 45 : 40).number(c.id()).json(c.change()).instant(c.at());
       case ClusterMetadataCommand.LiftFileLimit _ -> out.number(41);
       case ClusterMetadataCommand.ExpireDueVersions c ->
-          out.number(42).numbers(c.versions()).instant(c.at());
+          out.number(c.unlinks() ? 53 : 42).numbers(c.versions()).instant(c.at());
+      case ClusterMetadataCommand.ReleaseUnlinked c -> out.number(54).numbers(c.versions());
       case ClusterMetadataCommand.AdvanceFileScans c -> out.number(43).instant(c.at());
       case ClusterMetadataCommand.LoadFileRows c ->
           out.number(44).number(c.attempt()).bytes(c.rows().toArray(ValueLayout.JAVA_BYTE));
@@ -244,7 +247,9 @@ public final class ClusterMetadataCommandCodec {
           new ClusterMetadataCommand.ChangeFiles(
               in.number(), in.json(ClusterFileChange.class), in.instant(), kind == 45);
       case 41 -> new ClusterMetadataCommand.LiftFileLimit();
-      case 42 -> new ClusterMetadataCommand.ExpireDueVersions(in.numbers(), in.instant());
+      case 42, 53 ->
+          new ClusterMetadataCommand.ExpireDueVersions(in.numbers(), in.instant(), kind == 53);
+      case 54 -> new ClusterMetadataCommand.ReleaseUnlinked(in.numbers());
       case 43 -> new ClusterMetadataCommand.AdvanceFileScans(in.instant());
       case 44 ->
           new ClusterMetadataCommand.LoadFileRows(in.number(), MemorySegment.ofArray(in.bytes()));

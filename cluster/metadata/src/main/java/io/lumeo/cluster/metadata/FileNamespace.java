@@ -68,7 +68,10 @@ public final class FileNamespace {
   /// Like [#head], with the first page of spans.
   public Optional<LocatedVersion> locateHead(String path) {
     return read(reader ->
-        reader.latest(path).map(row -> new LocatedVersion(row.view(true), locate(reader, row, 0))));
+        reader
+            .latest(path)
+            .map(row ->
+                new LocatedVersion(row.view(true), locate(reader, row.id(), row.sizeBytes(), 0))));
   }
 
   public Optional<FileVersion> version(long id) {
@@ -79,9 +82,15 @@ public final class FileNamespace {
     return read(reader -> new FileQueryExecutor(reader, query).page());
   }
 
-  /// Returns a page of a version's spans, from the one that contains a position.
+  /// Returns a page of a version's spans, from the one that contains a position. A removed version
+  /// has them until they are released.
   public Optional<Spans> locate(long version, long position) {
-    return read(reader -> reader.version(version).map(row -> locate(reader, row, position)));
+    return read(reader ->
+        reader
+            .version(version)
+            .map(FileVersionRow::sizeBytes)
+            .or(() -> reader.unlinked(version).map(FileNamespaceReader.UnlinkedVersion::sizeBytes))
+            .map(size -> locate(reader, version, size, position)));
   }
 
   /// Returns a page of the spans of a segment that end after an offset.
@@ -134,6 +143,27 @@ public final class FileNamespace {
     });
   }
 
+  /// Returns a page of the removed versions that still have their data, ascending by ID.
+  ///
+  /// @param lastCommandIndex versions that a later command removed are skipped
+  public List<Long> unlinked(long afterId, long lastCommandIndex) {
+    return read(reader -> {
+      var entries =
+          reader
+              .unlinkedAfter(afterId)
+              .filter(it -> it.commandIndex() <= lastCommandIndex)
+              .iterator();
+      var ids = new ArrayList<Long>();
+      long bytes = 0;
+      while (ids.size() < PAGE_EXPIRY && bytes < PAGE_EXPIRY_BYTES && entries.hasNext()) {
+        var entry = entries.next();
+        ids.add(entry.id());
+        bytes += entry.sizeBytes();
+      }
+      return ids;
+    });
+  }
+
   /// See [KeyValueStore#isNearlyFull].
   public boolean isNearlyFull() {
     return store.isNearlyFull();
@@ -163,10 +193,11 @@ public final class FileNamespace {
     }
   }
 
-  private static Spans locate(FileNamespaceReader reader, FileVersionRow row, long position) {
-    var page = reader.spansFrom(row.id(), position).limit(PAGE_SPANS).toList();
+  private static Spans locate(
+      FileNamespaceReader reader, long version, long sizeBytes, long position) {
+    var page = reader.spansFrom(version, position).limit(PAGE_SPANS).toList();
     return new Spans(
-        page.isEmpty() ? row.sizeBytes() : page.getFirst().position(),
+        page.isEmpty() ? sizeBytes : page.getFirst().position(),
         page.stream().map(each -> reader.span(each.ref().id())).toList());
   }
 

@@ -159,10 +159,23 @@ public sealed interface ClusterFileRequest<R extends Record> extends ClusterRequ
   /// segment's end.
   record BeginAppend(long segment) implements ClusterFileRequest<FileSegment> {}
 
+  /// Asks how many datanodes accept writes. Since protocol 1.3.
+  record CountDatanodes() implements ClusterFileRequest<DatanodeCount> {}
+
+  record DatanodeCount(int inService) {}
+
   /// Keeps pending uploads alive.
   record RenewPendingUploads(List<Long> pendingUploads) implements ClusterFileRequest<Ack> {}
 
   // Garbage collection
+
+  /// Names the versions that a client is downloading, whose data must outlast their removal. It
+  /// replaces the client's previous report. Since protocol 1.3.
+  ///
+  /// @param client a random number
+  /// @param sequence increases with each report
+  record ReportDownloads(long client, long sequence, List<Long> versions)
+      implements ClusterFileRequest<Ack> {}
 
   /// Runs garbage collection now: purges expired versions, seals sparse segments and deletes empty
   /// ones.

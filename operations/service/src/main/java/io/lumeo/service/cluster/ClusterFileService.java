@@ -118,7 +118,9 @@ public record ClusterFileService(SelectedCluster cluster) {
         "download " + name,
         files -> {
           var found = toDownload(files, name);
-          return files.read(found, 0, found.sizeBytes()).transferTo(out);
+          try (var in = files.read(found, 0, found.sizeBytes())) {
+            return in.transferTo(out);
+          }
         });
     out.flush();
   }

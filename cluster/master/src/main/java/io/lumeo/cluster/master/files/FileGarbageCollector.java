@@ -10,6 +10,7 @@ import io.lumeo.cluster.metadata.FileMetadataView;
 import io.lumeo.cluster.metadata.FileNamespace;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import java.lang.System.Logger;
@@ -19,6 +20,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
@@ -28,8 +30,8 @@ import java.util.stream.Stream;
 final class FileGarbageCollector {
   private static final Logger LOG = System.getLogger(FileGarbageCollector.class.getName());
 
-  /// How long a pending upload survives without renewal, in lease periods.
-  private static final int UPLOAD_TIMEOUT_LEASES = 20;
+  /// How long a pending upload or a download survives without renewal, in lease periods.
+  private static final int CLIENT_TIMEOUT_LEASES = 20;
 
   /// Expiry runs once per this many scans.
   private static final int SCANS_PER_EXPIRY = 12;
@@ -39,6 +41,8 @@ final class FileGarbageCollector {
   /// A segment that awaits erasure coding is sealed after this idle time, even if it is not full.
   private static final Duration IDLE_SEAL_TIMEOUT = Duration.ofHours(1);
 
+  private record Downloads(ClusterFileRequest.ReportDownloads report, long receivedNanos) {}
+
   private final LeaderTermContext term;
   private final ClusterClock clock;
   private final FileSegmentAllocator allocator;
@@ -47,6 +51,10 @@ final class FileGarbageCollector {
   /// The time at which each pending upload was last renewed or first seen by this leader.
   private final Map<Long, Long> renewedNanos = new HashMap<>();
 
+  /// The latest report of each client.
+  private final Map<Long, Downloads> downloads = new HashMap<>();
+
+  private CompletableFuture<Ack> releasing = ClusterFutures.done();
   private CompletableFuture<Ack> periodic = ClusterFutures.done();
   private CompletableFuture<Ack> expiring = ClusterFutures.done();
   private CompletableFuture<Ack> scanning = ClusterFutures.done();
@@ -78,8 +86,19 @@ final class FileGarbageCollector {
     return term.confirmLeadership();
   }
 
+  CompletableFuture<Ack> onReport(ClusterFileRequest.ReportDownloads report) {
+    downloads.merge(
+        report.client(),
+        new Downloads(report, term.nanos()),
+        (old, now) -> old.report().sequence() > report.sequence() ? old : now);
+    return term.confirmLeadership();
+  }
+
   CompletableFuture<Ack> collectNow() {
-    return finishScans().thenCompose(_ -> expire()).thenCompose(_ -> sweep());
+    return finishScans()
+        .thenCompose(_ -> expire())
+        .thenCompose(_ -> releaseUnlinked(term.timings().heartbeat().multipliedBy(3)))
+        .thenCompose(_ -> sweep());
   }
 
   boolean isDiskNearlyFull() {
@@ -104,6 +123,12 @@ final class FileGarbageCollector {
     if (scans++ % SCANS_PER_EXPIRY == 0 && expiring.isDone()) {
       expiring = expire();
       term.runInBackground(expiring);
+    }
+    var timeout = term.timings().lease().multipliedBy(CLIENT_TIMEOUT_LEASES);
+    downloads.values().removeIf(it -> term.hasElapsed(timeout, it.receivedNanos()));
+    if (releasing.isDone()) {
+      releasing = releaseUnlinked(term.timings().lease());
+      term.runInBackground(releasing);
     }
   }
 
@@ -184,6 +209,38 @@ final class FileGarbageCollector {
     return ClusterFutures.all(Stream.concat(Stream.of(old), current).toList());
   }
 
+  /// Releases the data of the versions that are removed by now, except those being downloaded.
+  ///
+  /// @param delay gives a download that has just begun the time to be reported
+  private CompletableFuture<Ack> releaseUnlinked(Duration delay) {
+    var done = new CompletableFuture<Ack>();
+    releaseAfter(0, term.state().lastCommandIndex(), delay, done);
+    return term.bindToTerm(done);
+  }
+
+  private void releaseAfter(
+      long id, long commandIndex, Duration delay, CompletableFuture<Ack> done) {
+    term.onComplete(
+        queries.run(files -> files.unlinked(id, commandIndex)),
+        page -> {
+          if (page.isEmpty()) {
+            done.complete(Ack.OK);
+          } else {
+            Runnable next = () -> releaseAfter(page.getLast(), commandIndex, Duration.ZERO, done);
+            term.schedule(delay, () -> continueAfter(releasePage(page), next, done));
+          }
+        },
+        done::completeExceptionally);
+  }
+
+  private CompletableFuture<Ack> releasePage(List<Long> page) {
+    var idle = new TreeSet<>(page);
+    downloads.values().forEach(it -> it.report().versions().forEach(idle::remove));
+    return idle.isEmpty()
+        ? ClusterFutures.done()
+        : propose(new ClusterMetadataCommand.ReleaseUnlinked(List.copyOf(idle)));
+  }
+
   private CompletableFuture<Ack> abortIdleUploads() {
     var time = clock.now();
     var uploads = time.isTrusted() ? files().idleUploads(time.wall()) : List.<Long>of();
@@ -198,7 +255,7 @@ final class FileGarbageCollector {
   private List<ClusterFileChange> expiredUploadChanges() {
     var pendingUploads = files().pendingUploads();
     renewedNanos.keySet().retainAll(pendingUploads);
-    var timeout = term.timings().lease().multipliedBy(UPLOAD_TIMEOUT_LEASES);
+    var timeout = term.timings().lease().multipliedBy(CLIENT_TIMEOUT_LEASES);
     var changes = new ArrayList<ClusterFileChange>();
     for (long uploadId : pendingUploads) {
       if (term.hasElapsed(timeout, renewedNanos.computeIfAbsent(uploadId, _ -> term.nanos()))) {

@@ -101,6 +101,9 @@ public final class FileRequestHandler {
       case ClusterFileRequest.BeginAppend(var id) -> read(files -> beginAppend(files, id));
       case ClusterFileRequest.RenewPendingUploads(var pendingUploads) ->
           collector.renewUploads(pendingUploads);
+      case ClusterFileRequest.CountDatanodes _ ->
+          read(_ -> new ClusterFileRequest.DatanodeCount(term.state().nodesInService()));
+      case ClusterFileRequest.ReportDownloads report -> collector.onReport(report);
       case ClusterFileRequest.Collect _ ->
           collector.collectNow().thenCompose(_ -> read(FileMetadataView::totals));
       case ClusterFileRequest.ClaimSparseSegment(var below) ->

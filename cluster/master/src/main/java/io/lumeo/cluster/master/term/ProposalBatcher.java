@@ -76,6 +76,8 @@ final class ProposalBatcher {
         switch (command) {
           case ClusterMetadataCommand.ChangeFiles c ->
               new ClusterMetadataCommand.ChangeFiles(c.id(), c.change(), c.at(), true);
+          case ClusterMetadataCommand.ExpireDueVersions c ->
+              new ClusterMetadataCommand.ExpireDueVersions(c.versions(), c.at(), true);
           case ClusterMetadataCommand.BeginOpen c when FileSegment.isSegment(c.volume()) ->
               new ClusterMetadataCommand.BeginOpen(c.volume(), c.epoch(), c.slot(), true);
           default -> command;

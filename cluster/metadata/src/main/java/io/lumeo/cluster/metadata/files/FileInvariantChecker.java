@@ -91,6 +91,7 @@ public final class FileInvariantChecker {
 
   private void checkSpans() {
     files.pendingUploads.values().forEach(this::addReferences);
+    reader.unlinkedAfter(0).forEach(it -> addReferences(reader.spans(it.id())));
     files
         .uploads
         .keySet()

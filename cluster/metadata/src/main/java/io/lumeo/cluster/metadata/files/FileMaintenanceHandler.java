@@ -51,7 +51,8 @@ public final class FileMaintenanceHandler {
     switch (command) {
       case ClusterMetadataCommand.LiftFileLimit _ ->
           writer.onHeap(() -> files.isLimitLifted = true);
-      case ClusterMetadataCommand.ExpireDueVersions(var ids, var at) -> writer.expire(ids, at);
+      case ClusterMetadataCommand.ExpireDueVersions c -> writer.expire(c.versions(), c.at());
+      case ClusterMetadataCommand.ReleaseUnlinked(var ids) -> ids.forEach(writer::releaseUnlinked);
       case ClusterMetadataCommand.AdvanceFileScans(var at) -> {
         advanceReplicaCountScan(at);
         advanceExpiryScan();

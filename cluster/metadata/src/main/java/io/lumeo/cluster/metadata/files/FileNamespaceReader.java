@@ -20,6 +20,9 @@ public record FileNamespaceReader(KeyValueReader store) {
   /// An entry of [FileTable#EXPIRY].
   public record DueVersion(long dueMillis, long id, String path) {}
 
+  /// An entry of [FileTable#UNLINKED].
+  public record UnlinkedVersion(long id, long commandIndex, long sizeBytes) {}
+
   // Versions
 
   public Optional<FileVersionRow> current(String path) {
@@ -101,6 +104,17 @@ public record FileNamespaceReader(KeyValueReader store) {
                 FileTable.number(row.key(), 0), FileTable.number(row.key(), 1), text(row.value())));
   }
 
+  /// The removed versions that still have their data, ascending by ID.
+  public Stream<UnlinkedVersion> unlinkedAfter(long id) {
+    return store.stream(FileTable.UNLINKED.end(id), FileTable.UNLINKED.end())
+        .map(row -> decodeUnlinked(FileTable.number(row.key(), 0), row.value()));
+  }
+
+  public Optional<UnlinkedVersion> unlinked(long id) {
+    return Optional.ofNullable(store.get(FileTable.UNLINKED.key(id)))
+        .map(it -> decodeUnlinked(id, it));
+  }
+
   Stream<FileVersionRow> rows(byte[] from, byte[] to) {
     return store.stream(from, to).map(FileVersionRow::decode);
   }
@@ -169,6 +183,11 @@ public record FileNamespaceReader(KeyValueReader store) {
       position += ref.lengthBytes();
     }
     return spans;
+  }
+
+  private static UnlinkedVersion decodeUnlinked(long id, byte[] value) {
+    var in = new BinaryDecoder(value);
+    return new UnlinkedVersion(id, in.number(), in.number());
   }
 
   private static MultipartUpload.Part decodePart(byte[] value) {

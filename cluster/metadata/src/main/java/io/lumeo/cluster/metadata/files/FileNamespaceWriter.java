@@ -34,7 +34,16 @@ public final class FileNamespaceWriter {
   private final Map<Long, FileSpan> stagedSpans = new HashMap<>();
   private final List<Runnable> heapUpdates = new ArrayList<>();
 
+  /// 0 for a command of protocol 1.2, which releases a removed version's data at once.
+  private final long commandIndex;
+
   public FileNamespaceWriter(FileMetadataTables files) {
+    this(files, 0);
+  }
+
+  /// Creates a writer that keeps the data of removed versions for their running downloads.
+  public FileNamespaceWriter(FileMetadataTables files, long commandIndex) {
+    this.commandIndex = commandIndex;
     this.files = files;
     this.store = files.store;
     this.reader = new FileNamespaceReader(store);
@@ -259,8 +268,22 @@ public final class FileNamespaceWriter {
   private void forget(FileVersionRow row) {
     unindex(row);
     store.delete(FileTable.VERSION_PATHS.key(row.id()));
-    removeSpanList(row.id());
+    if (commandIndex == 0 || row.sizeBytes() == 0) {
+      removeSpanList(row.id());
+    } else {
+      store.put(
+          FileTable.UNLINKED.key(row.id()),
+          new BinaryEncoder().number(commandIndex).number(row.sizeBytes()).drain());
+    }
     countVersion(row, -1);
+  }
+
+  /// Releases the data of a removed version, unless that has been done.
+  void releaseUnlinked(long id) {
+    if (reader.unlinked(id).isPresent()) {
+      store.delete(FileTable.UNLINKED.key(id));
+      removeSpanList(id);
+    }
   }
 
   private void countVersion(FileVersionRow row, int sign) {

@@ -19,6 +19,10 @@ enum FileTable {
   PARTS('p'),
   /// span ID → [FileSpanRow].
   SPANS('s'),
+
+  /// ID of a removed version that still has its span list → the index of the removing command, and
+  /// its size.
+  UNLINKED('u'),
   /// version ID → path.
   VERSION_PATHS('v'),
   /// time in milliseconds, version ID → path.

@@ -140,7 +140,7 @@ public final class ClusterMetadataCommandDispatcher {
 
   private ClusterMetadataCommandResult changeFiles(ClusterMetadataCommand.ChangeFiles command)
       throws ClusterException {
-    var writer = new FileNamespaceWriter(tables.files);
+    var writer = fileWriter(command.isolatesBuckets());
     long id = FileChangeHandler.commit(tables, command, loop, writer);
     var reader = new FileNamespaceReader(tables.files.store);
     return appliedToFiles(
@@ -151,9 +151,16 @@ public final class ClusterMetadataCommandDispatcher {
 
   private ClusterMetadataCommandResult maintainFiles(
       ClusterMetadataCommand.FileMaintenanceCommand command) throws ClusterException {
-    var writer = new FileNamespaceWriter(tables.files);
+    var writer =
+        fileWriter(command instanceof ClusterMetadataCommand.ExpireDueVersions c && c.unlinks());
     new FileMaintenanceHandler(tables, loop, writer).apply(command);
     return appliedToFiles(writer, List.of(), null);
+  }
+
+  private FileNamespaceWriter fileWriter(boolean unlinks) {
+    return unlinks
+        ? new FileNamespaceWriter(tables.files, tables.nextCommandIndex())
+        : new FileNamespaceWriter(tables.files);
   }
 
   private ClusterMetadataCommandResult appliedToFiles(
