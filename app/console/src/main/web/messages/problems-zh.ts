@@ -318,6 +318,8 @@ export const problemsZh: Record<string, string> = {
   'datanode-disk-failed.remedy': '请更换它',
   'datanode-disk-full.title': '数据节点 {node} 的磁盘 {disk} 使用率超过 {percent} %',
   'datanode-disk-full.remedy': '请删除快照、执行再平衡，或添加磁盘或数据节点',
+  'uploads-refused.title': '集群已满，拒绝上传；垃圾占 {garbage}，回收站、旧版本和未完成的传输至少占 {retained}',
+  'uploads-refused.remedy': '请添加磁盘，或删除文件后运行：{command}',
   'fragments-share-zone.title': '按 {data}+{parity} 编码的文件无法承受一个区域的损坏：每个区域最多可存放 {fragments} 个分片中的 {parity} 个，还有 {unplaced} 个无处安放',
   'fragments-share-zone.remedy': '请在其他区域添加机器，或选择校验分片更多的规则',
   'datanode-stale.title': '数据节点 {node} 错过了恢复，可能持有比集群更新的数据',

@@ -131,14 +131,15 @@ def recreate_bucket(_):
 
 def write_file(key):
     body = word()
+    has_directory = any(current(other) for other in KEYS if other.startswith(key[:-1]))
     # Commands and mounts ignore a suspension.
-    if versioning != "Suspended" and ask(f"write {BUCKET}/{key} {body}"):
+    if has_directory and versioning != "Suspended" and ask(f"write {BUCKET}/{key} {body}"):
         add(key, Version(body.encode()), call("head_object", Key=key).get("VersionId"))
 
 
 def disturb(_):
     directory = BUCKET + random.choice(["/", "/db/"])
-    ask(random.choice([f"client rule {directory} --replicas 1", f"client rule {directory} --keep-trash 2d", "client gc"]))
+    ask(random.choice([f"client rule {directory} --replicas 1", f"client rule {directory} --keep-trash 2d", "client gc", "client gc --empty-trash --yes"]))
 
 
 def listed(operation, fields, **arguments):
@@ -161,7 +162,7 @@ def check(key):
             expect(version, Version(found["Body"].read(), found["Metadata"], tags, version.id))
 
 
-ACTIONS = [put] * 3 + [delete] * 3 + [delete_version, set_versioning, disturb] * 2 + [multipart, copy, tag, recreate_bucket, write_file]
+ACTIONS = [put] * 3 + [delete] * 3 + [delete_version, set_versioning, disturb, write_file] * 2 + [multipart, copy, tag, recreate_bucket]
 call("create_bucket")
 for step in range(steps):
     action, target = random.choice(ACTIONS), random.choice(KEYS)

@@ -18,6 +18,9 @@ final class FileModelCluster {
   final ModelCluster cluster = ModelCluster.of(ExtentGeometry.STANDARD, 3, 100);
   Instant now = Instant.parse("2030-01-01T12:00:00Z");
 
+  /// Whether all masters have protocol 1.3.
+  boolean isUpgraded;
+
   long put(String path) {
     return put(path, Map.of());
   }
@@ -39,7 +42,9 @@ final class FileModelCluster {
 
   private void applyAll(Stream<ClusterFileChange> changes) {
     cluster.applyAll(
-        changes.map(change -> new ClusterMetadataCommand.ChangeFiles(0, change, now)).toList());
+        changes
+            .map(change -> new ClusterMetadataCommand.ChangeFiles(0, change, now, isUpgraded))
+            .toList());
   }
 
   long delete(String path) {
@@ -79,11 +84,12 @@ final class FileModelCluster {
   }
 
   long apply(ClusterFileChange change) {
-    return cluster.apply(new ClusterMetadataCommand.ChangeFiles(0, change, now)).pid();
+    return cluster.apply(new ClusterMetadataCommand.ChangeFiles(0, change, now, isUpgraded)).pid();
   }
 
   void assertRejected(Code code, ClusterFileChange change) {
-    cluster.assertRejected(code, new ClusterMetadataCommand.ChangeFiles(0, change, now));
+    cluster.assertRejected(
+        code, new ClusterMetadataCommand.ChangeFiles(0, change, now, isUpgraded));
   }
 
   FileMetadataView files() {

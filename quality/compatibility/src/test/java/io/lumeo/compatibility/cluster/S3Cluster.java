@@ -28,6 +28,11 @@ public record S3Cluster(InProcessCluster nodes, Path certificate) implements Clo
   }
 
   public static S3Cluster start(Path directory) throws IOException {
+    return start(directory, "32G");
+  }
+
+  /// @param capacity of the only datanode
+  static S3Cluster start(Path directory, String capacity) throws IOException {
     var address = LocalCluster.randomLoopback();
     var own = new ClusterAdminDirectory(directory.resolve("c"));
     LocalCluster.create(own, new LocalCluster.ClusterTopology(1, 1, 2, address)).withS3();
@@ -59,6 +64,8 @@ public record S3Cluster(InProcessCluster nodes, Path certificate) implements Clo
       var file = own.path().resolve("configs/" + node + ".json");
       Files.writeString(file, "{\"log_dir\": \"../logs\"," + Files.readString(file).substring(1));
     }
+    var datanode = own.path().resolve("configs/datanode-1.json");
+    Files.writeString(datanode, Files.readString(datanode).replace("32G", capacity));
     var cluster = new S3Cluster(InProcessCluster.start(LocalCluster.open(own)), certificate);
     cluster.lumeo("client rule / --replicas 1").expectSuccess();
     return cluster;

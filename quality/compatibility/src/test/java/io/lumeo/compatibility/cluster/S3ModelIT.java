@@ -1,18 +1,15 @@
 package io.lumeo.compatibility.cluster;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cluster.files.ClusterFileStore;
-import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.node.LocalCluster;
-import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.testing.TmpfsTempDirFactory;
 import io.lumeo.testing.rig.FetchedTools;
-import java.io.ByteArrayInputStream;
+import io.lumeo.testing.rig.Launcher;
+import io.lumeo.testing.rig.PrivateMountNamespace;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,8 +23,11 @@ import org.junit.jupiter.api.io.TempDir;
 /// An S3 client sees only S3, whatever else happens in the cluster. The model is `s3_model.py`.
 @Tag("s3")
 @Tag("files")
+@Tag("fuse")
 class S3ModelIT {
   private static final int STEPS = 200;
+  private static final ExternalTool WRITE =
+      ExternalTool.of(List.of("sh", "-c", "printf %s \"$1\" | dd of=\"$0\" conv=fsync"));
 
   @TempDir(factory = TmpfsTempDirFactory.class)
   Path directory;
@@ -40,8 +40,8 @@ class S3ModelIT {
   @SeededTest(seeds = 1, nightly = 20)
   void aClusterMatchesTheModel(Random random) throws Exception {
     try (var cluster = S3Cluster.start(directory);
-        var admin = ClusterAdminClient.open(cluster.nodes().credentials());
-        var files = ClusterFileStore.open(admin)) {
+        var mount = mount(cluster)) {
+      var root = Path.of("/proc/" + mount.pid() + "/root" + directory, "mount");
       compare(
           cluster.http(),
           cluster.key("all --role administrator"),
@@ -49,13 +49,7 @@ class S3ModelIT {
           line -> {
             var words = line.split(" ", -1);
             switch (words[0]) {
-              case "write" ->
-                  files.put(
-                      words[1],
-                      new ByteArrayInputStream(words[2].getBytes(UTF_8)),
-                      0,
-                      Map.of(),
-                      FilePrecondition.NONE);
+              case "write" -> WRITE.run(root.resolve(words[1]), words[2]).expectSuccess();
               case "restart" -> {
                 cluster.nodes().stop("master-1");
                 cluster.nodes().start("master-1");
@@ -90,6 +84,20 @@ class S3ModelIT {
             .await(() -> curl.run("--fail", address + "/minio/health/cluster").exit() == 0)) {
       compare("http://" + address, key, random.nextLong(), _ -> false);
     }
+  }
+
+  private ExternalTool.Background mount(S3Cluster cluster) throws IOException {
+    var mount =
+        ExternalTool.of(PrivateMountNamespace.keeping(directory))
+            .with(Launcher.OPTIONS_VARIABLE, Launcher.SHORT_LIVED)
+            .start(
+                Launcher.path(),
+                "client",
+                "mount",
+                Files.createDirectory(directory.resolve("mount")),
+                "--credentials",
+                cluster.nodes().credentials());
+    return mount.await(() -> mount.output().contains("mounted"));
   }
 
   private void compare(String endpoint, S3Cluster.Key key, long seed, Disturbance disturbance)

@@ -2,7 +2,6 @@ package io.lumeo.cluster.master.files;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.lumeo.cli.ByteSize;
 import io.lumeo.cluster.master.term.ClusterClock;
 import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
@@ -11,7 +10,8 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.ReplicaLocation;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
-import io.lumeo.problem.RemedyAction;
+import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
+import io.lumeo.common.text.HumanFormat;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -126,7 +126,7 @@ final class FileSegmentAllocator {
             "cannot compact segment %d: the datanodes have no space for its remaining %s, even in their reserve; permanently delete more files or a volume, or add a disk"
                 .formatted(
                     candidates.getFirst(),
-                    ByteSize.format(files.bytesToCopy(candidates.getFirst()))));
+                    HumanFormat.flooredBytes(files.bytesToCopy(candidates.getFirst()))));
   }
 
   private boolean isClaimed(long segment) {
@@ -135,15 +135,9 @@ final class FileSegmentAllocator {
   }
 
   private CompletableFuture<Long> full() {
-    var totals = term.state().files().totals();
-    return ClusterException.failure(
-        Code.NO_SPACE,
-        "the cluster is full, with %s of garbage and at least %s in the trash, old versions and unfinished uploads"
-            .formatted(
-                ByteSize.format(totals.garbageBytes()), ByteSize.format(totals.minRetainedBytes())),
-        RemedyAction.FREE_FILE_SPACE
-            .of()
-            .withInstruction("add a disk, or delete files and run '{command}'"));
+    var problem = ClusterProblemFactory.uploadsRefused(term.state().files().totals());
+    return CompletableFuture.failedFuture(
+        new ClusterException(Code.NO_SPACE, problem.title(), null, problem.remedies()));
   }
 
   void renewCompactionClaim(long segment) {

@@ -1,15 +1,19 @@
 package io.lumeo.cluster.master.files;
 
 import io.lumeo.cluster.metadata.ClusterState;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
+import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
+import io.lumeo.problem.Problem;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 
 /// Keeps uploads out of the datanodes' reserve, so that compaction can always use it. Only spans
 /// that are in flight when a datanode becomes full get past that limit.
-final class FileSpacePolicy {
+public final class FileSpacePolicy {
   /// The bytes committed to a datanode since one of its reports.
   private record Unreported(DatanodeStatus since, long bytes) {}
 
@@ -18,6 +22,19 @@ final class FileSpacePolicy {
 
   FileSpacePolicy(ClusterState state) {
     this.state = state;
+  }
+
+  /// Returns a problem if the cluster stores files, and has no space for those of some rule.
+  public static Optional<Problem> problem(ClusterState state) {
+    var totals = state.files().totals();
+    var space = new FileSpacePolicy(state);
+    return totals.segments() == 0
+            || state.files().rules().stream()
+                .map(DirectoryStorageRule::redundancy)
+                .distinct()
+                .allMatch(it -> space.fits(it, state.geometry().blockBytes(), false))
+        ? Optional.empty()
+        : Optional.of(ClusterProblemFactory.uploadsRefused(totals));
   }
 
   void onWritten(FileSegment segment, int bytes) {

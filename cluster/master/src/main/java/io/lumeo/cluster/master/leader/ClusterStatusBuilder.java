@@ -1,6 +1,7 @@
 package io.lumeo.cluster.master.leader;
 
 import io.lumeo.cluster.master.MasterSettings;
+import io.lumeo.cluster.master.files.FileSpacePolicy;
 import io.lumeo.cluster.master.lease.BlockedWriteTracker;
 import io.lumeo.cluster.master.lease.ExtentRecoveryManager;
 import io.lumeo.cluster.master.membership.DuplicateDatanodeDetector;
@@ -113,6 +114,7 @@ public final class ClusterStatusBuilder {
     checkStuckRecovery(leader.recovery().stuckExtents());
     problems.addAll(leader.blockedWrites().problems());
     checkMemory();
+    FileSpacePolicy.problem(state).ifPresent(problems::add);
     var needed = state.nodesNeededForWrites();
     datanodes.replaceAll(it ->
         needed.contains(it.status().node())

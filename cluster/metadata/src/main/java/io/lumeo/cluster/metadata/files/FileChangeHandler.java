@@ -75,7 +75,6 @@ public final class FileChangeHandler {
       case ClusterFileChange.BeginUpload _,
           ClusterFileChange.SetRule _,
           ClusterFileChange.RemoveRule _,
-          ClusterFileChange.EnableVersioning _,
           ClusterFileChange.SetProperty _,
           ClusterFileChange.ConfigureObjectLock _,
           ClusterFileChange.ConfigureLifecycle _,
@@ -480,7 +479,16 @@ public final class FileChangeHandler {
   private void enableVersioning(String directory) throws ClusterException {
     var rule = files.rule(directory);
     if (rule.keepVersions().isZero()) {
-      setRule(keeping(directory, DirectoryStorageRule.FOREVER));
+      // Protocol 1.2 did not mark the trash, which must not turn into versions now.
+      var trash =
+          isolatesBuckets && !locks.isEnabled(directory)
+              ? reader
+                  .rows(FileTable.HISTORY.key(directory), FileTable.HISTORY.end(directory))
+                  .filter(row -> !row.trashed() && files.rule(row.path()).keepVersions().isZero())
+                  .toList()
+              : List.<FileVersionRow>of();
+      loop.run(() -> setRule(keeping(directory, DirectoryStorageRule.FOREVER)));
+      trash.forEach(writer::markTrashed);
     }
   }
 

@@ -131,6 +131,10 @@ public final class FileNamespaceWriter {
     countVersion(changed, 1);
   }
 
+  void markTrashed(FileVersionRow noncurrent) {
+    putHistory(noncurrent.withTrashed(true), FileVersionRetention.NEXT_PASS);
+  }
+
   /// Removes those of these versions that are noncurrent and have expired, and reindexes the rest.
   /// The index must not decide that: it differs between masters that migrated at different times.
   void expire(List<Long> ids, Instant now) {

@@ -1,7 +1,9 @@
 package io.lumeo.cluster.protocol.status;
 
 import io.lumeo.cluster.protocol.SoftwareVersion;
+import io.lumeo.cluster.protocol.files.ClusterFileStats;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.MessageCatalog;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
@@ -133,6 +135,18 @@ public final class ClusterProblemFactory {
   public static Problem datanodeDiskFull(String disk, String node, long percent) {
     return problem(
         ProblemCode.DATANODE_DISK_FULL, Map.of("disk", disk, "node", node, "percent", percent));
+  }
+
+  /// Reports that files no longer fit, and how much space deleting would free.
+  public static Problem uploadsRefused(ClusterFileStats totals) {
+    return problem(
+        ProblemCode.UPLOADS_REFUSED,
+        Map.of(
+            "garbage",
+            HumanFormat.flooredBytes(totals.garbageBytes()),
+            "retained",
+            HumanFormat.flooredBytes(totals.minRetainedBytes())),
+        RemedyAction.FREE_FILE_SPACE.of());
   }
 
   public static Problem fragmentsShareZone(long data, long parity, long fragments, long unplaced) {
