@@ -99,7 +99,7 @@ class S3WebTrafficIT {
     var content = new byte[24 << 20]; // more than the gateway and the kernel buffer
     new Random(1).nextBytes(content);
     cluster
-        .lumeo("client put %s web/k".formatted(Files.write(directory.resolve("k"), content)))
+        .lumeo("client upload %s web/k".formatted(Files.write(directory.resolve("k"), content)))
         .expectSuccess();
 
     try (var download = URI.create(presign("get_object")).toURL().openStream()) {
