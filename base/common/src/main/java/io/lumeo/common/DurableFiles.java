@@ -48,8 +48,15 @@ public final class DurableFiles {
   ///
   /// @throws IOException if the directory cannot be opened or synced
   public static void syncParentDirectory(Path file) throws IOException {
-    try (var directory = FileChannel.open(file.toAbsolutePath().resolveSibling(""), READ)) {
-      directory.force(true);
+    sync(file.toAbsolutePath().resolveSibling(""));
+  }
+
+  /// Syncs a file or a directory.
+  ///
+  /// @throws IOException if it cannot be opened or synced
+  public static void sync(Path path) throws IOException {
+    try (var channel = FileChannel.open(path, READ)) {
+      channel.force(true);
     }
   }
 

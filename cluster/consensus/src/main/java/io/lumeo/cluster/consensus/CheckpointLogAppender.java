@@ -1,5 +1,6 @@
 package io.lumeo.cluster.consensus;
 
+import io.lumeo.cluster.consensus.workaround.SnapshotReceiveInterceptor;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.Objects;

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.consensus;
 
+import io.lumeo.common.DurableFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -78,7 +79,7 @@ final class CommitIndexFile implements Closeable {
   /// Does not delay [#advance].
   void flush() throws IOException {
     if (isDirty.getAndSet(false)) {
-      RaftSnapshotStorage.force(path);
+      DurableFiles.sync(path);
     }
   }
 

@@ -1,7 +1,10 @@
 package io.lumeo.cluster.consensus;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.cluster.consensus.workaround.RaftVoteFile;
+import io.lumeo.cluster.consensus.workaround.SnapshotStagingDirectory;
 import io.lumeo.cluster.network.ConsensusProvider;
+import io.lumeo.common.DurableFiles;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -189,8 +192,8 @@ final class RaftDirectoryManifest {
   /// Writes atomically: on a full disk, a partial manifest would look like corruption.
   private void write(CharSequence text) throws IOException {
     var tempFile = file.resolveSibling(file.getFileName() + ".next");
-    RaftSnapshotStorage.force(Files.writeString(tempFile, text, StandardCharsets.ISO_8859_1));
+    DurableFiles.sync(Files.writeString(tempFile, text, StandardCharsets.ISO_8859_1));
     Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE);
-    RaftSnapshotStorage.force(file.toAbsolutePath().resolveSibling("."));
+    DurableFiles.sync(file.toAbsolutePath().resolveSibling("."));
   }
 }

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.consensus;
 
+import io.lumeo.cluster.consensus.workaround.JoiningMemberInterceptor;
 import java.io.File;
 import java.util.List;
 import java.util.TreeMap;

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.consensus;
 
+import io.lumeo.cluster.consensus.workaround.RaftConfigurationFile;
 import io.lumeo.cluster.network.NodeAddressResolver;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ReplicatedLog.RaftMember;

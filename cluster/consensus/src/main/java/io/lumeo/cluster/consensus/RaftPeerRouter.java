@@ -1,5 +1,6 @@
 package io.lumeo.cluster.consensus;
 
+import io.lumeo.cluster.consensus.workaround.PeerAddressReplacer;
 import io.lumeo.cluster.protocol.ReplicatedLog.RaftMember;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -14,9 +15,6 @@ import org.apache.ratis.server.RaftServerRpcWithProxy;
 import org.apache.ratis.util.PeerProxyMap;
 
 /// Connects Ratis to the members' latest addresses. Thread-safe.
-///
-/// Ratis keeps the first address that it sees for a name, even one from an old log entry or of a
-/// removed member. It has no API to replace it, so this class removes the entry by reflection.
 final class RaftPeerRouter {
   private final RaftServer.Division division;
   private final MovedMembersFile file;
@@ -51,30 +49,12 @@ final class RaftPeerRouter {
       var previous = routes.put(peer.getId().toString(), peer.getAddress());
       if (previous == null) {
         proxies.resetProxy(peer.getId());
-        replace(peer);
+        PeerAddressReplacer.replace(proxies, peer);
       } else if (!previous.equals(peer.getAddress())) {
         try (var _ = proxies.getProxy(peer.getId())) {
-          replace(peer);
+          PeerAddressReplacer.replace(proxies, peer);
         }
       }
-    }
-  }
-
-  private void replace(RaftPeer peer) {
-    var lock = field("resetLock");
-    synchronized (lock) {
-      ((Map<?, ?>) field("peers")).remove(peer.getId());
-      proxies.addRaftPeers(List.of(peer));
-    }
-  }
-
-  private Object field(String name) {
-    try {
-      var field = PeerProxyMap.class.getDeclaredField(name);
-      field.setAccessible(true);
-      return field.get(proxies);
-    } catch (ReflectiveOperationException e) {
-      throw new LinkageError("this version of Ratis has no field PeerProxyMap." + name, e);
     }
   }
 }

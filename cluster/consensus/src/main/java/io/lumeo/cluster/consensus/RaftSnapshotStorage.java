@@ -3,7 +3,6 @@ package io.lumeo.cluster.consensus;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.DurableFiles;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -85,11 +84,11 @@ final class RaftSnapshotStorage extends SimpleStateMachineStorage {
     if (Files.exists(tempCheckpoint())) {
       DurableFiles.rename(tempCheckpoint(), checkpointOf(file.toPath()));
     }
-    force(tempFile());
+    DurableFiles.sync(tempFile());
     var digest = MD5FileUtil.computeMd5ForFile(tempFile().toFile());
     MD5FileUtil.saveMD5File(file, digest);
     Files.move(tempFile(), file.toPath(), StandardCopyOption.ATOMIC_MOVE);
-    force(file.getParentFile().toPath());
+    DurableFiles.sync(file.getParentFile().toPath());
     withCheckpoint =
         addCheckpoint(
             updateLatestSnapshot(
@@ -115,12 +114,6 @@ final class RaftSnapshotStorage extends SimpleStateMachineStorage {
     if (!MD5FileUtil.computeMd5ForFile(file).equals(MD5FileUtil.readStoredMd5ForFile(file))) {
       throw new StorageException.Damaged(
           "the snapshot %s does not match its checksum".formatted(file));
-    }
-  }
-
-  static void force(Path path) throws IOException {
-    try (var channel = FileChannel.open(path)) {
-      channel.force(true);
     }
   }
 

@@ -1,6 +1,11 @@
 package io.lumeo.cluster.consensus;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.cluster.consensus.workaround.CacheEvictionStopper;
+import io.lumeo.cluster.consensus.workaround.JoiningMemberInterceptor;
+import io.lumeo.cluster.consensus.workaround.RaftConfigurationFile;
+import io.lumeo.cluster.consensus.workaround.RaftVoteFile;
+import io.lumeo.cluster.consensus.workaround.SnapshotStagingDirectory;
 import io.lumeo.cluster.network.ConsensusProvider;
 import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.protocol.Ack;
@@ -51,7 +56,6 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
-import org.apache.ratis.util.AwaitToRun;
 import org.apache.ratis.util.ExitUtils;
 import org.jspecify.annotations.Nullable;
 
@@ -315,7 +319,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
         var _ = (Closeable) this::repairVoteFile;
         server) {
       if (wasRunning) {
-        stopCacheEviction();
+        CacheEvictionStopper.stop(division.getRaftLog());
       }
       transferLeadership();
     } finally {
@@ -325,20 +329,6 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
     }
     if (wasRunning) {
       new RaftDirectoryManifest(settings.directory()).recordShutdown();
-    }
-  }
-
-  /// Ratis 3.3.0 closes its log by joining the cache eviction thread while it holds the lock that
-  /// this thread takes. That deadlocks if an eviction is due, as after a leadership transfer. No
-  /// public method stops the thread earlier.
-  private void stopCacheEviction() {
-    var log = division.getRaftLog();
-    try {
-      var field = log.getClass().getDeclaredField("cacheEviction");
-      field.setAccessible(true);
-      ((AwaitToRun) field.get(log)).close();
-    } catch (ReflectiveOperationException e) {
-      throw new LinkageError("Ratis has changed; check whether it still needs this workaround", e);
     }
   }
 

@@ -1,12 +1,16 @@
 package io.lumeo.cluster.consensus;
 
+import io.lumeo.cluster.consensus.workaround.AppendBackpressureInterceptor;
+import io.lumeo.cluster.consensus.workaround.JoiningMemberInterceptor;
+import io.lumeo.cluster.consensus.workaround.NettyProviderInitializer;
+import io.lumeo.cluster.consensus.workaround.RaftRecipientInterceptor;
+import io.lumeo.cluster.consensus.workaround.SnapshotReceiveInterceptor;
+import io.lumeo.cluster.consensus.workaround.SnapshotStagingDirectory;
 import io.lumeo.cluster.network.ConsensusProvider;
 import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import java.net.InetSocketAddress;
-import java.security.Provider;
-import java.security.Security;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -22,7 +26,6 @@ import org.apache.ratis.server.RaftServerConfigKeys.Log;
 import org.apache.ratis.server.RaftServerConfigKeys.Rpc;
 import org.apache.ratis.server.RaftServerConfigKeys.Snapshot;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
-import org.apache.ratis.thirdparty.io.netty.handler.ssl.util.BouncyCastleUtil;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 
@@ -41,7 +44,7 @@ final class RatisSettings {
   private static final long MAX_RETRY_DELAY_MILLIS = 250;
 
   static {
-    skipNettyBouncyCastleInit();
+    NettyProviderInitializer.skipBouncyCastle();
   }
 
   private RatisSettings() {}
@@ -76,7 +79,7 @@ final class RatisSettings {
         parameters,
         (server, _) ->
             server
-                .intercept(new AppendBackpressureInterceptor(limiter))
+                .intercept(new AppendBackpressureInterceptor(limiter::admit))
                 .intercept(new JoiningMemberInterceptor(division))
                 .intercept(new SnapshotReceiveInterceptor(staging))
                 .intercept(new RaftRecipientInterceptor(credentials.peer().id())));
@@ -90,25 +93,6 @@ final class RatisSettings {
             .setProtocols("TLSv1.3")
             .build());
     return parameters;
-  }
-
-  /// Netty instantiates the Bouncy Castle provider if it finds the class, to read key files, which
-  /// Lumeo never needs. That takes a third of a master's startup time, unless a provider of that
-  /// name is already installed.
-  private static void skipNettyBouncyCastleInit() {
-    var placeholder = new PlaceholderSecurityProvider();
-    if (Security.addProvider(placeholder) > 0) {
-      var _ = BouncyCastleUtil.isBcProvAvailable();
-      Security.removeProvider(placeholder.getName());
-    }
-  }
-
-  private static final class PlaceholderSecurityProvider extends Provider {
-    private static final long serialVersionUID = 1;
-
-    PlaceholderSecurityProvider() {
-      super("BC", "0", "Empty placeholder provider");
-    }
   }
 
   private static void configureTransport(RaftProperties properties, InetSocketAddress listen) {

@@ -1,5 +1,8 @@
 package io.lumeo.cluster.consensus;
 
+import io.lumeo.cluster.consensus.workaround.ObsoleteLogCleaner;
+import io.lumeo.cluster.consensus.workaround.RaftConfigurationFile;
+import io.lumeo.cluster.consensus.workaround.SnapshotStagingDirectory;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import java.io.BufferedInputStream;

@@ -1,4 +1,4 @@
-package io.lumeo.cluster.consensus;
+package io.lumeo.cluster.consensus.workaround;
 
 import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -15,10 +15,10 @@ import org.apache.ratis.util.LifeCycle;
 ///
 /// Ratis starts the election timer at the first request that is not marked as initializing, up to
 /// 1,000 entries earlier, and shuts down a candidate that is not in its own configuration.
-record JoiningMemberInterceptor(Supplier<RaftServer.Division> division)
+public record JoiningMemberInterceptor(Supplier<RaftServer.Division> division)
     implements ServerInterceptor {
   /// Whether Ratis still refuses to vote, and to take a snapshot on request.
-  static boolean isJoining(RaftServer.Division server) {
+  public static boolean isJoining(RaftServer.Division server) {
     return server.getInfo().getLifeCycleState() == LifeCycle.State.STARTING;
   }
 
@@ -35,7 +35,7 @@ record JoiningMemberInterceptor(Supplier<RaftServer.Division> division)
     };
   }
 
-  AppendEntriesRequestProto mark(AppendEntriesRequestProto append) {
+  public AppendEntriesRequestProto mark(AppendEntriesRequestProto append) {
     var server = division.get();
     return isJoining(server)
             && server.getRaftConf().getPeer(server.getId()) == null

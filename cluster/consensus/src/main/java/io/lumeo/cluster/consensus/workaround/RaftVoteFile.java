@@ -1,4 +1,4 @@
-package io.lumeo.cluster.consensus;
+package io.lumeo.cluster.consensus.workaround;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.DurableFiles;
@@ -15,23 +15,25 @@ import org.apache.ratis.server.storage.RaftStorageMetadata;
 /// replaces it with an empty file and never starts again.
 ///
 /// @param group the directory of the Raft group
-record RaftVoteFile(Path group) {
+public record RaftVoteFile(Path group) {
   /// The file that only reserves space, and is recreated if it is missing.
-  static final String SPARE = "vote.spare";
+  public static final String SPARE = "vote.spare";
 
   private static final int SPARE_BYTES = 4096;
 
   /// @throws StorageException.Damaged if the process ended before [#repair]
-  void verify() throws IOException {
+  public void verify() throws IOException {
     if (isEmpty()) {
       throw new StorageException.Damaged("the term and vote in %s are lost".formatted(path()));
     }
   }
 
   /// Allocates the space for [#repair].
-  void reserve() throws IOException {
+  ///
+  /// @throws IOException if the disk is full
+  public void reserve() throws IOException {
     if (spare().toFile().length() != SPARE_BYTES) {
-      RaftSnapshotStorage.force(Files.write(spare(), new byte[SPARE_BYTES]));
+      DurableFiles.sync(Files.write(spare(), new byte[SPARE_BYTES]));
     }
   }
 
@@ -39,7 +41,8 @@ record RaftVoteFile(Path group) {
   /// store, but casts no vote in it.
   ///
   /// @param stored what Ratis last wrote successfully
-  void repair(RaftStorageMetadata stored, long term) throws IOException {
+  /// @throws IOException if it cannot be written
+  public void repair(RaftStorageMetadata stored, long term) throws IOException {
     if (!isEmpty()) {
       return;
     }

@@ -1,4 +1,4 @@
-package io.lumeo.cluster.consensus;
+package io.lumeo.cluster.consensus.workaround;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /// A gRPC interceptor for the snapshots that a follower receives. It logs each transfer, syncs its
 /// files as they arrive, and deletes them if it fails.
-record SnapshotReceiveInterceptor(SnapshotStagingDirectory staging) implements ServerInterceptor {
+public record SnapshotReceiveInterceptor(SnapshotStagingDirectory staging)
+    implements ServerInterceptor {
   private static final System.Logger LOG =
       System.getLogger(SnapshotReceiveInterceptor.class.getName());
 

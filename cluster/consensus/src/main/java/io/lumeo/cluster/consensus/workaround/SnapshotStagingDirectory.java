@@ -1,10 +1,11 @@
-package io.lumeo.cluster.consensus;
+package io.lumeo.cluster.consensus.workaround;
 
 import io.lumeo.common.DurableFiles;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.UUID;
 
 /// The directory in which Ratis receives a snapshot, before it replaces the snapshot directory with
@@ -13,20 +14,22 @@ import java.util.UUID;
 /// It exists from the first chunk of a transfer until a transfer has succeeded.
 ///
 /// @param group the directory of the Raft group
-record SnapshotStagingDirectory(Path group) {
-  static final String NAME = "tmp";
+public record SnapshotStagingDirectory(Path group) {
+  public static final String NAME = "tmp";
 
   private static final System.Logger LOG =
       System.getLogger(SnapshotStagingDirectory.class.getName());
   private static final String SNAPSHOTS = "sm";
 
-  boolean exists() {
+  public boolean exists() {
     return Files.exists(path());
   }
 
   /// Rolls back or finishes an installation that a crash has interrupted. Call before Ratis starts.
-  void recover() throws IOException {
-    for (var each : RaftSnapshotStorage.list(group)) {
+  ///
+  /// @throws IOException if a file cannot be renamed or deleted
+  public void recover() throws IOException {
+    for (var each : list(group)) {
       if (String.valueOf(each.getFileName()).startsWith(SNAPSHOTS + ".tmp")) {
         if (Files.exists(group.resolve(SNAPSHOTS))) {
           DurableFiles.deleteRecursively(each);
@@ -35,7 +38,7 @@ record SnapshotStagingDirectory(Path group) {
         }
       }
     }
-    for (var transfer : RaftSnapshotStorage.list(path())) {
+    for (var transfer : list(path())) {
       discard(transfer);
     }
   }
@@ -46,22 +49,25 @@ record SnapshotStagingDirectory(Path group) {
   void force(UUID transfer, String name) throws IOException {
     var file = path(transfer).resolve(Path.of(SNAPSHOTS).relativize(Path.of(name)));
     if (Files.exists(file)) {
-      RaftSnapshotStorage.force(file);
+      DurableFiles.sync(file);
     }
   }
 
   /// Must precede the renames, after which Ratis deletes the old snapshot and the log.
-  void forceAll() throws IOException {
+  ///
+  /// @throws IOException if a file cannot be synced
+  public void forceAll() throws IOException {
     try (var files = Files.walk(path())) {
       for (var file : files.toList()) {
-        RaftSnapshotStorage.force(file);
+        DurableFiles.sync(file);
       }
     }
   }
 
-  void onInstalled() throws IOException {
-    RaftSnapshotStorage.force(group);
-    if (RaftSnapshotStorage.list(path()).isEmpty()) {
+  /// @throws IOException if the renames cannot be synced
+  public void onInstalled() throws IOException {
+    DurableFiles.sync(group);
+    if (list(path()).isEmpty()) {
       Files.deleteIfExists(path());
     }
   }
@@ -85,5 +91,14 @@ record SnapshotStagingDirectory(Path group) {
 
   private Path path(UUID transfer) {
     return path().resolve("snapshot-" + transfer);
+  }
+
+  private static List<Path> list(Path directory) throws IOException {
+    if (Files.notExists(directory)) {
+      return List.of();
+    }
+    try (var files = Files.list(directory)) {
+      return files.toList();
+    }
   }
 }

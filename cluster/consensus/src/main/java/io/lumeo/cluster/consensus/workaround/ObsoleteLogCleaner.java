@@ -1,5 +1,6 @@
-package io.lumeo.cluster.consensus;
+package io.lumeo.cluster.consensus.workaround;
 
+import io.lumeo.common.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.regex.Pattern;
@@ -11,19 +12,21 @@ import org.apache.ratis.util.SizeInBytes;
 
 /// Deletes a log that ends before the snapshot, as it does after a crash at the end of an
 /// installation. Ratis would keep its open segment, and then reject every entry because of the gap.
-final class ObsoleteLogCleaner {
+public final class ObsoleteLogCleaner {
   private static final Pattern FIRST_INDEX = Pattern.compile("\\d+");
 
   private ObsoleteLogCleaner() {}
 
   /// Call before Ratis opens the log.
-  static void clean(RaftStorage storage, long snapshotIndex) throws IOException {
+  ///
+  /// @throws IOException if a segment cannot be deleted
+  public static void clean(RaftStorage storage, long snapshotIndex) throws IOException {
     var segments = LogSegmentPath.getLogSegmentPaths(storage);
     if (!segments.isEmpty() && endsBefore(segments.getLast(), snapshotIndex)) {
       for (var segment : segments) {
         Files.delete(segment.getPath());
       }
-      RaftSnapshotStorage.force(storage.getStorageDir().getCurrentDir().toPath());
+      DurableFiles.sync(storage.getStorageDir().getCurrentDir().toPath());
     }
   }
 

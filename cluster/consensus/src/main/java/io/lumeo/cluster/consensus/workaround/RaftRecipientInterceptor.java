@@ -1,4 +1,4 @@
-package io.lumeo.cluster.consensus;
+package io.lumeo.cluster.consensus.workaround;
 
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
@@ -12,7 +12,7 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 
 /// A gRPC interceptor that rejects Raft requests for another member. Ratis does not check this, so
 /// a master at the former address of another would count twice toward a quorum.
-record RaftRecipientInterceptor(String self) implements ServerInterceptor {
+public record RaftRecipientInterceptor(String self) implements ServerInterceptor {
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {

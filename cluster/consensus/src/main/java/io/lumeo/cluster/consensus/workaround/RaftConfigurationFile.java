@@ -1,4 +1,4 @@
-package io.lumeo.cluster.consensus;
+package io.lumeo.cluster.consensus.workaround;
 
 import io.lumeo.common.DurableFiles;
 import java.io.IOException;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Ratis rewrites it at every election. If that fails, as on a full disk, it leaves the file empty
 /// or outdated and continues. This class keeps a copy, which changes only with the members.
-final class RaftConfigurationFile {
+public final class RaftConfigurationFile {
   private static final System.Logger LOG = System.getLogger(RaftConfigurationFile.class.getName());
 
   private final Path original;
@@ -27,20 +27,24 @@ final class RaftConfigurationFile {
   private @Nullable LogEntryProto unsaved;
 
   /// @param group the directory of the Raft group
-  RaftConfigurationFile(Path group) {
+  public RaftConfigurationFile(Path group) {
     original = group.resolve("current/raft-meta.conf");
     copy = group.resolve("configuration");
     tempFile = group.resolve("configuration.next");
   }
 
   /// Returns the later entry of the two files, or empty if neither has one.
-  Optional<LogEntryProto> read() throws IOException {
+  ///
+  /// @throws IOException if a file is unreadable
+  public Optional<LogEntryProto> read() throws IOException {
     return Stream.concat(read(original).stream(), read(copy).stream())
         .max(Comparator.comparingLong(LogEntryProto::getIndex));
   }
 
   /// Restores an empty or outdated file. Ratis must not be running.
-  synchronized void repair() throws IOException {
+  ///
+  /// @throws IOException if it cannot be written
+  public synchronized void repair() throws IOException {
     var latest = read();
     if (latest.isPresent() && !latest.equals(read(original))) {
       write(original, latest.get());
@@ -48,7 +52,7 @@ final class RaftConfigurationFile {
   }
 
   /// Records an entry that Ratis has applied. A failure is left to the next [#save].
-  synchronized void update(LogEntryProto entry) {
+  public synchronized void update(LogEntryProto entry) {
     unsaved = entry;
     try {
       save();
@@ -62,7 +66,9 @@ final class RaftConfigurationFile {
   }
 
   /// Makes the last members durable, so that a snapshot may replace their entry in the log.
-  synchronized void save() throws IOException {
+  ///
+  /// @throws IOException if the copy cannot be written
+  public synchronized void save() throws IOException {
     if (unsaved != null) {
       var saved = read(copy).map(LogEntryProto::getConfigurationEntry);
       if (!saved.equals(Optional.of(unsaved.getConfigurationEntry()))) {
