@@ -2,6 +2,7 @@ package io.lumeo.cluster.master;
 
 import static io.lumeo.testing.ScriptedNetwork.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
@@ -105,7 +106,11 @@ public final class MasterFixture {
   }
 
   public void jumpDays(long days) {
-    loop.jump(Duration.ofDays(days));
+    jump(Duration.ofDays(days));
+  }
+
+  public void jump(Duration step) {
+    loop.jump(step);
   }
 
   public void passMillis(long millis) {

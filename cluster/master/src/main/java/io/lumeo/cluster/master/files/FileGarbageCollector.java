@@ -186,13 +186,13 @@ final class FileGarbageCollector {
   }
 
   private void expireAfter(FileNamespace.ExpiryPage previous, CompletableFuture<Ack> done) {
-    var time = clock.now();
-    if (!time.isTrusted()) {
+    var time = clock.expiryTime();
+    if (time.isEmpty()) {
       done.complete(Ack.OK);
       return;
     }
     term.onComplete(
-        queries.run(files -> files.expiry(previous, time.wall())),
+        queries.run(files -> files.expiry(previous, time.get())),
         next ->
             next.ifPresentOrElse(
                 page -> continueAfter(expirePage(page), () -> expireAfter(page, done), done),
@@ -242,8 +242,7 @@ final class FileGarbageCollector {
   }
 
   private CompletableFuture<Ack> abortIdleUploads() {
-    var time = clock.now();
-    var uploads = time.isTrusted() ? files().idleUploads(time.wall()) : List.<Long>of();
+    var uploads = clock.expiryTime().map(files()::idleUploads).orElse(List.of());
     return proposeAll(
         uploads.stream().map(id -> new ClusterFileChange.AbortUpload(id, true)).toList());
   }

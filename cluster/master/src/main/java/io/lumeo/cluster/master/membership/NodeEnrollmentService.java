@@ -41,7 +41,7 @@ public record NodeEnrollmentService(LeaderTermContext term, ClusterClock clock) 
 
   /// See [io.lumeo.cluster.protocol.CertificateAuthorizer#authorizeRenewal].
   public CompletableFuture<Ack> authorizeRenewal() {
-    return clock.now().isSetBack()
+    return clock.isFarBehind()
         ? ClusterException.failure(
             ClusterException.Code.REFUSED,
             "the leader's clock was set back",

@@ -15,56 +15,68 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/// Guards against a wrong date by comparing the leader's wall clock with the time that the cluster
-/// has run. The last trusted time is replicated, so a jump is detected even if all nodes restart
-/// with the same wrong date.
+/// Guards against a wrong date by comparing the leader's wall clock with the *counted time*: the
+/// last confirmed date, plus the monotonic time for which the cluster has had a leader since.
+///
+/// The wall clock changes the counted time only through [#accept], and is used only while it is
+/// within [#TOLERANCE] of it. No sequence of clock changes therefore ages anything by more than
+/// twice the tolerance. Downtime cannot be told from a step forward, so it is not counted.
 ///
 /// Confined to the event loop.
 public final class ClusterClock {
   private static final System.Logger LOG = System.getLogger(ClusterClock.class.getName());
   private static final String KEY = "clock/state";
+  private static final Duration TOLERANCE = Duration.ofHours(3);
 
-  /// A smaller jump is followed at once. Snapshot policies have the same default.
-  private static final Duration TOLERANCE = Duration.ofHours(6);
-
-  /// A forward jump up to this size is accepted as downtime after [#TRUSTED_AFTER].
+  /// A wall clock that is ahead by less may be explained by shutdowns.
   private static final Duration MAX_DOWNTIME = Duration.ofDays(7);
 
-  private static final Duration TRUSTED_AFTER = Duration.ofDays(1);
-  private static final Duration SAVE_INTERVAL = Duration.ofMinutes(10);
+  /// A wall clock that is behind by less may be explained by years of drift.
+  private static final Duration MAX_DRIFT = Duration.ofHours(12);
+
+  /// A change of leader loses the time since the last save.
+  private static final Duration SAVE_INTERVAL = Duration.ofMinutes(1);
 
   private final LeaderTermContext term;
   private Reading last;
   private long lastNanos;
   private CompletableFuture<Ack> saving = ClusterFutures.done();
 
-  /// The state of the clock.
-  ///
-  /// @param waited how long the cluster has run with a jump that may be downtime
-  private record Reading(ClusterTime time, Duration waited) {
-    static Reading trusted(Instant wall) {
-      return new Reading(new ClusterTime(wall, wall), Duration.ZERO);
-    }
-
+  /// Both clocks at one moment.
+  private record Reading(Instant wall, Instant counted) {
     static Reading parse(String text) {
       var fields =
           Stream.of(text.split(" ", 3)).mapToLong(HexFormat::fromHexDigitsToLong).toArray();
-      return new Reading(
-          new ClusterTime(Instant.ofEpochSecond(fields[0]), Instant.ofEpochSecond(fields[1])),
-          Duration.ofSeconds(fields[2]));
+      return new Reading(Instant.ofEpochSecond(fields[0]), Instant.ofEpochSecond(fields[1]));
     }
 
-    /// Fixed width: a property may not grow while the memory for files is full.
+    /// Fixed width: a property may not grow while the memory for files is full. Only 0.2.0 uses the
+    /// third field.
     String format() {
-      return "%016x %016x %016x"
-          .formatted(
-              time.wall().getEpochSecond(), time.expected().getEpochSecond(), waited.toSeconds());
+      return "%016x %016x %016x".formatted(wall.getEpochSecond(), counted.getEpochSecond(), 0);
+    }
+
+    ClusterTime time() {
+      return new ClusterTime(wall, isNear(wall, counted, TOLERANCE) ? wall : counted);
+    }
+
+    boolean isFarAhead() {
+      return wall.isAfter(counted.plus(MAX_DOWNTIME));
+    }
+
+    boolean isFarBehind() {
+      return wall.isBefore(counted.minus(MAX_DRIFT));
+    }
+
+    boolean isPlausible() {
+      return !isFarAhead() && !isFarBehind();
     }
   }
 
   public ClusterClock(LeaderTermContext term) {
     this.term = term;
-    last = saved().orElseGet(() -> Reading.trusted(term.loop().now()));
+    var wall = term.loop().now();
+    last = saved().orElse(new Reading(wall, wall));
     lastNanos = term.nanos();
   }
 
@@ -72,10 +84,19 @@ public final class ClusterClock {
     return read().time();
   }
 
-  /// Whether the wall clock is further ahead than an ordinary shutdown explains.
+  /// Whether the wall clock is further ahead than ordinary shutdowns explain.
   public boolean isFarAhead() {
-    var time = now();
-    return !time.isSetBack() && !mayBeDowntime(time);
+    return read().isFarAhead();
+  }
+
+  /// Whether the wall clock is further behind than drift explains.
+  public boolean isFarBehind() {
+    return read().isFarBehind();
+  }
+
+  /// The time by which things expire in the background; empty while the date needs confirmation.
+  public Optional<Instant> expiryTime() {
+    return Optional.of(read()).filter(Reading::isPlausible).map(it -> it.time().earliest());
   }
 
   /// Returns the time at which to apply a change, such that nothing is deleted early whichever
@@ -97,24 +118,25 @@ public final class ClusterClock {
   /// them. Called periodically, and before a token is created or redeemed.
   public ClusterTime refresh() {
     var before = last.time();
-    last = read();
-    lastNanos = term.nanos();
+    long nanos = term.nanos();
+    last = readAt(nanos);
+    lastNanos = nanos;
     var time = last.time();
     if (before.isTrusted() && !time.isTrusted()) {
       problem().ifPresent(it -> LOG.log(Level.WARNING, it.message()));
     }
-    if (time.wall().plus(TOLERANCE).isBefore(before.wall())) {
+    if (time.wall().plus(TOLERANCE).isBefore(before.wall())
+        || (time.isSetBack() && !before.isSetBack())) {
       term.runInBackground(term.commit(new ClusterMetadataCommand.RevokeTokens()));
     }
-    if (saving.isDone()
-        && saved().filter(it -> isNear(it.time().wall(), time.wall(), SAVE_INTERVAL)).isEmpty()) {
+    if (saving.isDone() && saved().filter(this::isRecent).isEmpty()) {
       saving = save();
       term.runInBackground(saving);
     }
     return time;
   }
 
-  /// Trusts the wall clock, unless it is not the one that the administrator saw.
+  /// Counts from the time that an administrator confirmed, if the wall clock still agrees with it.
   public CompletableFuture<Ack> accept(Instant confirmed) {
     var wall = refresh().wall();
     if (!isNear(wall, confirmed, TOLERANCE)) {
@@ -123,27 +145,32 @@ public final class ClusterClock {
           "the leader's clock now shows %s instead of %s; compare the clocks of the masters"
               .formatted(wall, confirmed));
     }
-    last = Reading.trusted(wall);
+    last = new Reading(wall, confirmed);
     saving = ClusterFutures.recover(saving, _ -> ClusterFutures.done()).thenCompose(_ -> save());
     return saving;
   }
 
   public Optional<Problem> problem() {
-    var time = now();
+    var reading = read();
+    var time = reading.time();
     return time.isTrusted()
         ? Optional.empty()
         : Optional.of(
             ClusterProblemFactory.clockJumped(
-                term.log().status().self(), time, mayBeDowntime(time)));
+                term.log().status().self(), time, reading.isPlausible()));
   }
 
   private Reading read() {
-    var passed = Duration.ofNanos(term.nanos() - lastNanos);
-    var time = new ClusterTime(term.loop().now(), last.time().expected().plus(passed));
-    var waited = mayBeDowntime(time) ? last.waited().plus(passed) : Duration.ZERO;
-    return isNear(time.wall(), time.expected(), TOLERANCE) || waited.compareTo(TRUSTED_AFTER) >= 0
-        ? Reading.trusted(time.wall())
-        : new Reading(time, waited);
+    return readAt(term.nanos());
+  }
+
+  private Reading readAt(long nanos) {
+    return new Reading(term.loop().now(), last.counted().plusNanos(nanos - lastNanos));
+  }
+
+  private boolean isRecent(Reading saved) {
+    return isNear(saved.wall(), last.wall(), SAVE_INTERVAL)
+        && isNear(saved.counted(), last.counted(), SAVE_INTERVAL);
   }
 
   private Optional<Reading> saved() {
@@ -152,10 +179,6 @@ public final class ClusterClock {
 
   private CompletableFuture<Ack> save() {
     return term.setProperty(KEY, last.format());
-  }
-
-  private static boolean mayBeDowntime(ClusterTime time) {
-    return !time.isSetBack() && isNear(time.wall(), time.expected(), MAX_DOWNTIME);
   }
 
   private static boolean isNear(Instant one, Instant other, Duration limit) {

@@ -71,10 +71,11 @@ public final class ClusterProblemFactory {
 
   /// Reports that the clock of the leader is not trusted.
   ///
-  /// @param mayBeDowntime whether the jump is small enough to be accepted automatically
-  public static Problem clockJumped(String master, ClusterTime time, boolean mayBeDowntime) {
+  /// @param isPlausible whether downtime or drift may explain the difference, so that expiry
+  ///   continues
+  public static Problem clockJumped(String master, ClusterTime time, boolean isPlausible) {
     return problem(
-        mayBeDowntime ? ProblemCode.EXPIRY_DELAYED : ProblemCode.CLOCK_JUMPED,
+        isPlausible ? ProblemCode.EXPIRY_DELAYED : ProblemCode.CLOCK_JUMPED,
         Map.of("node", master, "time", format(time.wall()), "expected", format(time.expected())),
         RemedyAction.ACCEPT_CLOCK.of());
   }

@@ -5,7 +5,8 @@ import java.time.Instant;
 /// The leader's two estimates of the time. They are equal unless its clock has jumped.
 ///
 /// @param wall the leader's wall clock
-/// @param expected the last trusted time, plus the time that the cluster has run since
+/// @param expected the wall clock if it is trusted; otherwise the last confirmed date, plus the
+///   time that the cluster has run since
 public record ClusterTime(Instant wall, Instant expected) {
   public boolean isTrusted() {
     return wall.equals(expected);
