@@ -6,13 +6,18 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.backup.BackupWorkDirectories;
+import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.node.NodeSupervisor;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.testing.Slow;
+import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -65,6 +70,35 @@ class CopiedNodesTest {
       nodes.start("master-1");
       cluster.lumeo("cluster restore");
       assertThat(cluster.read("db", 0)).isEqualTo(7);
+    }
+  }
+
+  @Test
+  void aMasterWithAnOlderCheckpointRecoversFromTheOthers() throws Exception {
+    try (var cluster = ClusterFixture.start(directory, 3, 1)) {
+      var nodes = cluster.nodes();
+      var master = nodes.layout().node("master-1").dataDirectory();
+      Files.writeString(directory.resolve("notes"), "text");
+      cluster.lumeo("client rule / --replicas 1");
+      cluster.lumeo("client upload DIR/notes early/");
+      awaitOnFirstMaster(cluster, "early/notes");
+      nodes.stop("master-1");
+      copy(checkpoints(master).getFirst(), directory.resolve("old"));
+      nodes.start("master-1");
+      cluster.lumeo("client upload DIR/notes late/");
+      awaitOnFirstMaster(cluster, "late/notes");
+      nodes.stop("master-1");
+      for (var checkpoint : checkpoints(master)) {
+        BackupWorkDirectories.delete(checkpoint);
+        copy(directory.resolve("old"), checkpoint);
+      }
+
+      var export = LumeoInProcess.run("cluster export-master" + CONFIG, directory);
+      nodes.start("master-1");
+
+      assertThat(master.resolve("raft.damaged-1")).exists();
+      assertThat(export.output()).contains("was not written with its snapshot");
+      awaitOnFirstMaster(cluster, "late/notes");
     }
   }
 
@@ -163,5 +197,24 @@ class CopiedNodesTest {
   private static void copy(Path from, Path to) throws IOException, InterruptedException {
     assertThat(new ProcessBuilder("cp", "-a", from.toString(), to.toString()).start().waitFor())
         .isZero();
+  }
+
+  private static List<Path> checkpoints(Path master) throws IOException {
+    try (var files = Files.list(master.resolve("metadata"))) {
+      return files.filter(Files::isDirectory).toList();
+    }
+  }
+
+  private static void awaitOnFirstMaster(ClusterFixture cluster, String path) throws IOException {
+    var endpoint = cluster.nodes().layout().node("master-1").endpoint();
+    var staleRead =
+        new ClusterFileRequest.ListFiles(
+            FileListingQuery.of(FileListingQuery.Scope.CURRENT, path, ""), true);
+    try (var admin = ClusterAdminClient.open(cluster.nodes().credentials())) {
+      await()
+          .atMost(TestTimeouts.HANG)
+          .ignoreException(ClusterException.class)
+          .until(() -> !admin.call(endpoint, staleRead, TestTimeouts.HANG).files().isEmpty());
+    }
   }
 }

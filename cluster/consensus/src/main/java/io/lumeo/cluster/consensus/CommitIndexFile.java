@@ -15,7 +15,7 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.jspecify.annotations.Nullable;
 
 /// Records the last command that a master knows to be committed, for a restart or an export without
-/// a quorum. Raft's safety does not depend on it. Thread-safe.
+/// a quorum, and for the [RaftLogGapDetector]. Raft's safety does not depend on it. Thread-safe.
 ///
 /// It is written before the command is acknowledged, but flushed in the background. It is therefore
 /// exact after a crash of the process, and may be too low after a power failure. Ratis would

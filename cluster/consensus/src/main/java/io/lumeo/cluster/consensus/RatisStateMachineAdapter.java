@@ -45,7 +45,7 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
     /// [Ack].
     void onApplied(ClientId client, long callId, Object result, int sizeBytes);
 
-    /// Called on the apply thread before an entry is applied.
+    /// Called before an entry is applied, and for the last entry in the leader's snapshot.
     void onCommitted(TermIndex entry);
 
     /// Called when an entry without a command is committed, even if earlier ones wait for the disk.
@@ -100,10 +100,9 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
           "discarding a partly written snapshot; its entries are still in the Raft log");
     }
     loadLatest();
-    var latest = getLatestSnapshot();
-    if (latest != null) {
-      ObsoleteLogCleaner.clean(storage, latest.getIndex());
-    }
+    var snapshot = getLastAppliedTermIndex();
+    long lastLogIndex = RaftLogGapDetector.verify(storage, snapshot);
+    ObsoleteLogCleaner.clean(storage, lastLogIndex, snapshot.getIndex());
   }
 
   Path snapshotDirectory() {
@@ -206,6 +205,7 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
   public void reinitialize() throws IOException {
     staging.onInstalled();
     loadLatest();
+    listener.onCommitted(getLastAppliedTermIndex());
     listener.onSnapshotInstalled();
   }
 

@@ -8,6 +8,7 @@ import io.lumeo.cluster.consensus.workaround.JoiningMemberInterceptor;
 import io.lumeo.cluster.network.ConsensusProvider;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ReplicatedLog;
+import io.lumeo.common.DurableFiles;
 import io.lumeo.testing.Slow;
 import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
@@ -163,6 +164,9 @@ class CheckpointTransferTest {
       group.stop("a");
       var old = Files.move(snapshots, snapshots.resolveSibling("sm.tmp1"));
       Files.move(newer, snapshots);
+      // The first chunk of a transfer stores the leader's term.
+      DurableFiles.rename(
+          newer.resolveSibling("current/raft-meta"), snapshots.resolveSibling("current/raft-meta"));
       new RaftDirectoryManifest(group.directory("c")).clear();
 
       group.start("c");

@@ -47,7 +47,7 @@ public final class MasterStateExporter {
     var work = createWorkDirectory(temporaryDirectory);
     try (var _ = (Closeable) () -> DurableFiles.deleteRecursively(work);
         var _ = DirectoryLock.acquireForReading(master.dataDirectory());
-        var stored = RocksDbStateMachine.of(RocksDbStore.temporary(work))) {
+        var stored = RocksDbStateMachine.of(RocksDbStore.temporary(work), cluster)) {
       var machine = stored.machine();
       var log =
           MasterBootstrap.consensus()

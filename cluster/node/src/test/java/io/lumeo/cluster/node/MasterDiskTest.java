@@ -123,7 +123,8 @@ class MasterDiskTest {
                 credentials,
                 raft,
                 withFaults(
-                    ReplicatedLog.StateMachine.class, new RocksDbStateMachine(machine, store)));
+                    ReplicatedLog.StateMachine.class,
+                    new RocksDbStateMachine(machine, store, credentials.clusterUuid())));
     master =
         new Master(
             loop,

@@ -65,7 +65,9 @@ final class FileScaleCluster implements AutoCloseable {
       var state = new SyntheticMetadata(loader).addFiles(files, FILE_BYTES).state();
       loader.flush();
       MasterProcess.seed(
-          layout.node(MASTER), new RocksDbStateMachine(new MasterStateMachine(state), store));
+          layout.node(MASTER),
+          new RocksDbStateMachine(
+              new MasterStateMachine(state), store, admin.credentials().clusterUuid()));
       return store.diskUsage().sizeBytes();
     }
   }

@@ -18,8 +18,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /// A master's state machine with its files in RocksDB. A Raft snapshot is the heap's image and a
-/// checkpoint at the same index.
-public record RocksDbStateMachine(MasterStateMachine machine, RocksDbStore store)
+/// checkpoint at the same index. The image ends with a [SnapshotTrailer], which binds the two.
+public record RocksDbStateMachine(
+    MasterStateMachine machine, RocksDbStore store, String clusterUuid)
     implements ReplicatedLog.StateMachine, Closeable {
   /// Creates an empty state for the log in `raftDirectory`.
   ///
@@ -30,15 +31,17 @@ public record RocksDbStateMachine(MasterStateMachine machine, RocksDbStore store
     return of(
         new RocksDbStore(
             raftDirectory.resolve(clusterUuid).resolve(ConsensusProvider.WORK_DIRECTORY),
-            onFailure));
+            onFailure),
+        clusterUuid);
   }
 
   /// Creates an empty state that owns an empty store.
-  public static RocksDbStateMachine of(RocksDbStore store) {
+  public static RocksDbStateMachine of(RocksDbStore store, String clusterUuid) {
     return new RocksDbStateMachine(
         new MasterStateMachine(
             new ClusterState(ExtentGeometry.STANDARD, MetadataLimits.STANDARD, store)),
-        store);
+        store,
+        clusterUuid);
   }
 
   @Override
@@ -66,6 +69,7 @@ public record RocksDbStateMachine(MasterStateMachine machine, RocksDbStore store
       throws IOException {
     machine.saveHeap(snapshot, loop);
     store.checkpoint(checkpoint);
+    SnapshotTrailer.write(snapshot, clusterUuid, checkpoint);
   }
 
   @Override
@@ -78,6 +82,7 @@ public record RocksDbStateMachine(MasterStateMachine machine, RocksDbStore store
           ? new StorageException.Damaged(String.valueOf(e.getMessage()), e)
           : e;
     }
+    SnapshotTrailer.verify(snapshot, clusterUuid, checkpoint);
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cluster.metadata.kv.KeyValueStore;
 import io.lumeo.cluster.protocol.LoopCaller;
 import io.lumeo.common.DurableFiles;
+import io.lumeo.common.Sha256;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -281,6 +282,12 @@ public final class RocksDbStore implements KeyValueStore, Closeable {
         discard();
       }
     });
+  }
+
+  /// Identifies a checkpoint by its [#CONTENTS]. These cover RocksDB's manifest, which has a unique
+  /// id for each table file. Empty if the checkpoint does not exist.
+  static String digestOf(Path checkpoint) throws IOException {
+    return Files.exists(checkpoint) ? Sha256.hex(read(checkpoint.resolve(CONTENTS))) : "";
   }
 
   private void verifyChecksums(Path checkpoint) throws IOException {
