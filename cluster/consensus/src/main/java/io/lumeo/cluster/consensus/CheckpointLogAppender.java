@@ -1,15 +1,17 @@
 package io.lumeo.cluster.consensus;
 
-import io.lumeo.cluster.consensus.workaround.SnapshotReceiveInterceptor;
+import io.lumeo.cluster.consensus.workaround.RaftSnapshotSender;
+import java.io.IOException;
 import java.time.Duration;
-import java.util.Iterator;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcFactory;
 import org.apache.ratis.grpc.server.GrpcLogAppender;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
-import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
@@ -18,12 +20,11 @@ import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.raftlog.RaftLogIOException;
 import org.apache.ratis.statemachine.SnapshotInfo;
-import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.apache.ratis.util.Timestamp;
 import org.jspecify.annotations.Nullable;
 
-/// Replicates the log to one follower, and adapts Ratis's snapshot transfer to checkpoints that are
-/// larger than the heap. [SnapshotReceiveInterceptor] is its counterpart on the follower.
+/// Replicates the log to one follower, and decides when the [RaftSnapshotSender] sends it a
+/// snapshot.
 final class CheckpointLogAppender extends GrpcLogAppender
     implements FollowerCatchUpTracker.Follower {
   /// The key of the [FollowerCatchUpTracker] in the server's parameters.
@@ -32,6 +33,11 @@ final class CheckpointLogAppender extends GrpcLogAppender
   /// The key of the [Verifier].
   static final String VERIFIER_PARAMETER = "lumeo.checkpoint-verifier";
 
+  /// The key of the [RaftSnapshotSender].
+  static final String SENDER_PARAMETER = "lumeo.snapshot-sender";
+
+  private static final System.Logger LOGGER =
+      System.getLogger(CheckpointLogAppender.class.getName());
   private static final long PROBE_INTERVAL_MILLIS = 50;
   private static final long MIN_RETRY_DELAY_MILLIS = 1000;
   private static final long MAX_RETRY_DELAY_MILLIS = 60_000;
@@ -52,11 +58,12 @@ final class CheckpointLogAppender extends GrpcLogAppender
     public RpcFactory newFactory(Parameters parameters) {
       var tracker = parameters.getNonNull(TRACKER_PARAMETER, FollowerCatchUpTracker.class);
       var verifier = parameters.getNonNull(VERIFIER_PARAMETER, Verifier.class);
+      var sender = parameters.getNonNull(SENDER_PARAMETER, RaftSnapshotSender.class);
       return new GrpcFactory(parameters) {
         @Override
         public LogAppender newLogAppender(
             RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
-          return new CheckpointLogAppender(server, leader, follower, tracker, verifier);
+          return new CheckpointLogAppender(server, leader, follower, tracker, verifier, sender);
         }
       };
     }
@@ -64,14 +71,14 @@ final class CheckpointLogAppender extends GrpcLogAppender
 
   private final FollowerCatchUpTracker tracker;
   private final Verifier verifier;
+  private final RaftSnapshotSender sender;
   private volatile long sentSnapshotIndex;
 
-  /// Set while the follower needs a snapshot that cannot be sent yet.
+  /// Set while the follower needs a snapshot, and therefore gets no entries.
   private volatile boolean isWaiting;
 
   // Confined to the appender's thread.
   private @Nullable CompletableFuture<Long> verification;
-  private boolean wasSending;
   private Timestamp nextAttempt = Timestamp.currentTime();
   private long retryDelayMillis = MIN_RETRY_DELAY_MILLIS;
 
@@ -83,40 +90,46 @@ final class CheckpointLogAppender extends GrpcLogAppender
       LeaderState leader,
       FollowerInfo follower,
       FollowerCatchUpTracker tracker,
-      Verifier verifier) {
+      Verifier verifier,
+      RaftSnapshotSender sender) {
     super(server, leader, follower);
     this.tracker = tracker;
     this.verifier = verifier;
+    this.sender = sender;
   }
 
-  /// Sends only heartbeats until the follower responds. Ratis takes up to 48 s to abandon a
-  /// transfer to an offline follower, and would ignore its return meanwhile.
+  /// Sends the snapshot itself, and never returns one for Ratis to send. An offline follower gets
+  /// only heartbeats, so that it costs no verification, and no delay when it returns.
   @Override
   public @Nullable SnapshotInfo shouldInstallSnapshot() {
     var snapshot = super.shouldInstallSnapshot();
     if (snapshot == null) {
       verification = null;
+      probingSince = null;
       retryDelayMillis = MIN_RETRY_DELAY_MILLIS;
-    } else if (wasSending && getFollower().getSnapshotIndex() < sentSnapshotIndex) {
-      backOff();
     }
-    wasSending = false;
+    isWaiting = snapshot != null;
+    if (snapshot != null
+        && probe()
+        && Timestamp.currentTime().compareTo(nextAttempt) >= 0
+        && (snapshot.getFiles().size() == 1 || prepareCheckpoint(snapshot))) {
+      send(snapshot);
+    }
+    return null;
+  }
+
+  /// Returns true once the follower has responded, and then starts over.
+  private boolean probe() {
     var since = Objects.requireNonNullElseGet(probingSince, Timestamp::currentTime);
-    boolean mustProbe =
-        snapshot != null && getFollower().getLastRpcResponseTime().compareTo(since) < 0;
-    probingSince = mustProbe ? since : null;
-    isWaiting =
-        mustProbe
-            || (snapshot != null && snapshot.getFiles().size() > 1 && !prepareCheckpoint(snapshot));
-    return isWaiting ? null : snapshot;
+    boolean hasResponded = getFollower().getLastRpcResponseTime().compareTo(since) >= 0;
+    probingSince = hasResponded ? null : since;
+    return hasResponded;
   }
 
   /// Returns true once the checkpoint is verified. The follower deletes its own state on receipt,
   /// and Ratis's digests cover only the transfer.
   private boolean prepareCheckpoint(SnapshotInfo snapshot) {
-    if (Timestamp.currentTime().compareTo(nextAttempt) < 0) {
-      return false;
-    }
+
     sentSnapshotIndex = snapshot.getIndex();
     tracker.onSendingCheckpoint(this);
     var result = Objects.requireNonNullElseGet(verification, verifier::verifyLatest);
@@ -129,8 +142,35 @@ final class CheckpointLogAppender extends GrpcLogAppender
       backOff();
       return false;
     }
-    wasSending = result.join() == snapshot.getIndex();
-    return wasSending;
+    return result.join() == snapshot.getIndex();
+  }
+
+  private void send(SnapshotInfo snapshot) {
+    var follower = getFollower();
+    try {
+      sender.send(
+          follower.getPeer(),
+          newInstallSnapshotRequests(UUID.randomUUID().toString(), snapshot),
+          this::onSnapshotReply);
+      follower.setSnapshotIndex(snapshot.getIndex());
+      follower.setAttemptedToInstallSnapshot();
+    } catch (IOException e) {
+      LOGGER.log(
+          System.Logger.Level.WARNING,
+          "cannot send a snapshot to {0}, and will try again: {1}",
+          follower.getId(),
+          e.getMessage());
+      backOff();
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt(); // Ratis is stopping this appender
+    }
+  }
+
+  private void onSnapshotReply(InstallSnapshotReplyProto reply) {
+    getFollower().updateLastRpcResponseTime();
+    if (reply.getResult() == InstallSnapshotResult.NOT_LEADER) {
+      var _ = onFollowerTerm(reply.getTerm());
+    }
   }
 
   /// Lets the leader take snapshots and purge its log between two attempts.
@@ -152,14 +192,6 @@ final class CheckpointLogAppender extends GrpcLogAppender
   }
 
   @Override
-  public Iterable<InstallSnapshotRequestProto> newInstallSnapshotRequests(
-      String requestId, SnapshotInfo snapshot) {
-
-    var requests = super.newInstallSnapshotRequests(requestId, snapshot);
-    return () -> new BufferReusingIterator(requests.iterator());
-  }
-
-  @Override
   public boolean isBehind(long entries) {
     return isRunning()
         && getFollower().getMatchIndex()
@@ -169,38 +201,5 @@ final class CheckpointLogAppender extends GrpcLogAppender
   @Override
   public Duration silence() {
     return Duration.ofMillis(getFollower().getLastRpcResponseTime().elapsedTimeMs());
-  }
-
-  /// Moves the chunks into a ring of buffers. Ratis's timer refers to each request for 24 s, even
-  /// after its response, which would keep gigabytes on the heap.
-  private static final class BufferReusingIterator
-      implements Iterator<InstallSnapshotRequestProto> {
-    private final Iterator<InstallSnapshotRequestProto> requests;
-
-    /// One more chunk is prepared while the others are in flight.
-    private final byte[][] buffers = new byte[RatisSettings.SNAPSHOT_CHUNKS_IN_FLIGHT + 1][0];
-
-    BufferReusingIterator(Iterator<InstallSnapshotRequestProto> requests) {
-      this.requests = requests;
-    }
-
-    @Override
-    public boolean hasNext() {
-      return requests.hasNext();
-    }
-
-    @Override
-    public InstallSnapshotRequestProto next() {
-      var request = requests.next().toBuilder();
-      int slot = request.getSnapshotChunk().getRequestIndex() % buffers.length;
-      var chunk = request.getSnapshotChunkBuilder().getFileChunksBuilder(0);
-      var data = chunk.getData();
-      if (buffers[slot].length < data.size()) {
-        buffers[slot] = new byte[data.size()];
-      }
-      data.copyTo(buffers[slot], 0);
-      chunk.setData(UnsafeByteOperations.unsafeWrap(buffers[slot], 0, data.size()));
-      return request.build();
-    }
   }
 }

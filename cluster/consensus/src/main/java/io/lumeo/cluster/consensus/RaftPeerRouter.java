@@ -5,9 +5,9 @@ import io.lumeo.cluster.protocol.ReplicatedLog.RaftMember;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
@@ -19,7 +19,7 @@ final class RaftPeerRouter {
   private final RaftServer.Division division;
   private final MovedMembersFile file;
   private final PeerProxyMap<?> proxies;
-  private final Map<String, String> routes = new HashMap<>();
+  private final Map<String, String> routes = new ConcurrentHashMap<>();
   private volatile List<RaftMember> moved;
 
   /// Must be created before the server starts.
@@ -34,6 +34,11 @@ final class RaftPeerRouter {
   /// Converts peers to members at their latest addresses.
   List<RaftMember> members(Collection<RaftPeer> peers) {
     return MovedMembersFile.apply(moved, RaftMembership.fromPeers(peers));
+  }
+
+  /// Returns the Raft address to which requests for a peer go.
+  String addressOf(RaftPeer peer) {
+    return routes.getOrDefault(peer.getId().toString(), peer.getAddress());
   }
 
   /// Follows changes to the file and to the configuration. Blocks.

@@ -44,6 +44,7 @@ import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.protocol.SnapshotManagementRequest;
@@ -171,6 +172,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
                     limiter,
                     catchUp,
                     this::verifyBeforeSending,
+                    this::addressOf,
                     staging))
             .setOption(RaftStorage.StartupOption.RECOVER)
             .build();
@@ -488,6 +490,10 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
 
   private RaftServer.Division division() {
     return division;
+  }
+
+  private String addressOf(RaftPeer peer) {
+    return router.addressOf(peer);
   }
 
   private void submitDeferred() {

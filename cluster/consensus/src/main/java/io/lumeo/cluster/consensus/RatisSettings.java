@@ -4,6 +4,7 @@ import io.lumeo.cluster.consensus.workaround.AppendBackpressureInterceptor;
 import io.lumeo.cluster.consensus.workaround.JoiningMemberInterceptor;
 import io.lumeo.cluster.consensus.workaround.NettyProviderInitializer;
 import io.lumeo.cluster.consensus.workaround.RaftRecipientInterceptor;
+import io.lumeo.cluster.consensus.workaround.RaftSnapshotSender;
 import io.lumeo.cluster.consensus.workaround.SnapshotReceiveInterceptor;
 import io.lumeo.cluster.consensus.workaround.SnapshotStagingDirectory;
 import io.lumeo.cluster.network.ConsensusProvider;
@@ -14,26 +15,28 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.GrpcTlsConfig;
+import org.apache.ratis.grpc.GrpcUtil;
+import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.RaftServerConfigKeys.Log;
 import org.apache.ratis.server.RaftServerConfigKeys.Rpc;
 import org.apache.ratis.server.RaftServerConfigKeys.Snapshot;
+import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 
 /// The Ratis configuration of a master, with the reasons for overriding the defaults.
 final class RatisSettings {
-  /// How many chunks of a snapshot the leader sends without a response.
-  static final int SNAPSHOT_CHUNKS_IN_FLIGHT = 8;
-
   /// The maximum size of one append request to a follower.
   private static final int BATCH_BYTES = 4 * ReplicatedLog.MAX_COMMAND_BYTES;
 
@@ -70,6 +73,7 @@ final class RatisSettings {
       RaftLogSizeLimiter limiter,
       FollowerCatchUpTracker catchUp,
       CheckpointLogAppender.Verifier verifier,
+      Function<RaftPeer, String> addresses,
       SnapshotStagingDirectory staging) {
     var parameters = new Parameters();
     parameters.put(CheckpointLogAppender.TRACKER_PARAMETER, catchUp, FollowerCatchUpTracker.class);
@@ -83,22 +87,35 @@ final class RatisSettings {
                 .intercept(new JoiningMemberInterceptor(division))
                 .intercept(new SnapshotReceiveInterceptor(staging))
                 .intercept(new RaftRecipientInterceptor(credentials.peer().id())));
-    GrpcConfigKeys.TLS.setConf(
-        parameters,
+    var tls =
         GrpcTlsConfig.newBuilder()
             .setKeyManager(credentials.keyManager())
             .setTrustManager(credentials.trustManager(PeerIdentity.Role.MASTER))
             .setMutualTls(true)
             .setSslProvider(SslProvider.JDK) // OpenSSL unpacks a native library on every start
             .setProtocols("TLSv1.3")
-            .build());
+            .build();
+    GrpcConfigKeys.TLS.setConf(parameters, tls);
+    parameters.put(
+        CheckpointLogAppender.SENDER_PARAMETER,
+        new RaftSnapshotSender(
+            peer -> connect(addresses.apply(peer), tls), FollowerCatchUpTracker.SILENCE_TIMEOUT),
+        RaftSnapshotSender.class);
     return parameters;
+  }
+
+  /// Ignores HTTP proxies, as Ratis does. Retries would buffer the requests.
+  private static ManagedChannel connect(String address, GrpcTlsConfig tls) {
+    return NettyChannelBuilder.forTarget(address)
+        .sslContext(GrpcUtil.buildSslContextForClient(tls))
+        .proxyDetector(_ -> null)
+        .disableRetry()
+        .build();
   }
 
   private static void configureTransport(RaftProperties properties, InetSocketAddress listen) {
     RaftConfigKeys.Rpc.setType(properties, new CheckpointLogAppender.Transport());
-    GrpcConfigKeys.Server.setInstallSnapshotRequestElementLimit(
-        properties, SNAPSHOT_CHUNKS_IN_FLIGHT);
+
     GrpcConfigKeys.Server.setHost(properties, listen.getAddress().getHostAddress());
     GrpcConfigKeys.Server.setPort(properties, listen.getPort());
     // Batches are too small to hold up a heartbeat, and a second channel costs a handshake.

@@ -32,7 +32,7 @@ class CheckpointTransferTest {
   private static final int SMALL = 16;
   private static final int LARGE = ReplicatedLog.MAX_COMMAND_BYTES;
 
-  /// More chunks than the leader has buffers.
+  /// More chunks than the leader sends without a reply.
   private final byte[] table = new byte[(3 << 20) + 1];
 
   @TempDir Path directory;

@@ -25,7 +25,7 @@ public record SnapshotReceiveInterceptor(SnapshotStagingDirectory staging)
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
     return "installSnapshot".equals(call.getMethodDescriptor().getBareMethodName())
-        ? new TransferListener<>(next.startCall(new DelayedReplyCall<>(call), headers))
+        ? new TransferListener<>(next.startCall(new FailureLoggingCall<>(call), headers))
         : next.startCall(call, headers);
   }
 
@@ -36,35 +36,17 @@ public record SnapshotReceiveInterceptor(SnapshotStagingDirectory staging)
         reason);
   }
 
-  /// Holds each reply until the next chunk has arrived. The leader registers a chunk only after
-  /// sending it, and starts the whole transfer again if the reply is faster.
-  private static final class DelayedReplyCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
-    private @Nullable A held;
-
-    DelayedReplyCall(ServerCall<Q, A> call) {
+  private static final class FailureLoggingCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
+    FailureLoggingCall(ServerCall<Q, A> call) {
       super(call);
     }
 
     @Override
-    public synchronized void sendMessage(A reply) {
-      sendHeld();
-      held = reply;
-    }
-
-    @Override
-    public synchronized void close(Status status, Metadata trailers) {
-      if (status.isOk()) {
-        sendHeld();
-      } else {
+    public void close(Status status, Metadata trailers) {
+      if (!status.isOk()) {
         logFailure(status.getDescription());
       }
       super.close(status, trailers);
-    }
-
-    private void sendHeld() {
-      if (held != null) {
-        super.sendMessage(held);
-      }
     }
   }
 
