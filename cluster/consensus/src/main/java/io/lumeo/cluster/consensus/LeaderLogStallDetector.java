@@ -6,7 +6,7 @@ import java.util.Arrays;
 /// Detects a leader whose disk alone holds up the group. Not thread-safe.
 ///
 /// Ratis commits no entry before the leader has flushed it, and keeps sending heartbeats meanwhile,
-/// so no follower would start an election.
+/// so no follower would start an election. The same test applies to the indexes of applied entries.
 final class LeaderLogStallDetector {
   private final long timeoutNanos;
   private boolean waiting;

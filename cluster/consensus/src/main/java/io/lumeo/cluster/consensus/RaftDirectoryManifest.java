@@ -104,12 +104,26 @@ final class RaftDirectoryManifest {
     Path target;
     int number = 0;
     do {
-      target = directory.resolveSibling(directory.getFileName() + ".damaged-" + ++number);
+      target = directory.resolveSibling(quarantinePrefix() + ++number);
     } while (Files.exists(target));
     Files.createDirectories(directory);
     Files.move(directory, target);
     write("");
     return target;
+  }
+
+  List<String> listQuarantined() throws IOException {
+    try (var siblings = Files.list(directory.toAbsolutePath().resolveSibling(""))) {
+      return siblings
+          .map(it -> String.valueOf(it.getFileName()))
+          .filter(name -> name.startsWith(quarantinePrefix()))
+          .sorted()
+          .toList();
+    }
+  }
+
+  private String quarantinePrefix() {
+    return directory.getFileName() + ".damaged-";
   }
 
   private void verify(String line) throws IOException {

@@ -52,6 +52,11 @@ public final class RatisConsensus implements ConsensusProvider {
   }
 
   @Override
+  public List<String> listQuarantined(Path directory) throws IOException {
+    return new RaftDirectoryManifest(directory).listQuarantined();
+  }
+
+  @Override
   public Log open(
       EventLoop loop,
       NodeCredentials credentials,

@@ -105,6 +105,15 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
   private final RaftPeerRouter router;
   private final CommitIndexFile commitIndex;
   private final LeaderLogStallDetector stallDetector;
+  private final LeaderLogStallDetector applyStallDetector;
+  private final Map<String, Long> appliedIndexes = new HashMap<>();
+
+  /// The last entry that the apply thread has begun.
+  private volatile long applyingIndex = RaftLog.INVALID_LOG_INDEX;
+
+  /// The entry that the disk held up at the last handover.
+  private long stalledIndex = RaftLog.INVALID_LOG_INDEX;
+
   private volatile boolean running;
 
   private final Map<Long, CompletableFuture<Object>> proposals = new HashMap<>();
@@ -134,8 +143,9 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
     var configurationFile = new RaftConfigurationFile(groupDirectory);
     configurationFile.repair();
     commitIndex = new CommitIndexFile(groupDirectory);
-    stallDetector =
-        new LeaderLogStallDetector(settings.electionTimeout().multipliedBy(STALL_TIMEOUTS));
+    var stallTimeout = settings.electionTimeout().multipliedBy(STALL_TIMEOUTS);
+    stallDetector = new LeaderLogStallDetector(stallTimeout);
+    applyStallDetector = new LeaderLogStallDetector(stallTimeout);
     handoffExecutor = singleThread(self + "-raft");
     appendExecutor = singleThread(self + "-append");
     applier = new ApplyThread(self + "-apply", loop, settings.onFailure());
@@ -313,6 +323,16 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
   }
 
   @Override
+  public void recordAppliedIndex(String node, long index) {
+    appliedIndexes.put(node, index);
+  }
+
+  @Override
+  public boolean isDiskStalled() {
+    return machine.getLastAppliedTermIndex().getIndex() < stalledIndex;
+  }
+
+  @Override
   public void close() throws IOException {
     boolean wasRunning = running;
     running = false;
@@ -409,7 +429,8 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
         Objects.requireNonNullElse(division.getInfo().getFollowerMatchIndices(), new long[0]);
     Runnable checkAgain = () -> loop.schedule(settings.electionTimeout(), this::checkForStall);
     long flushIndex = division.getRaftLog().getFlushIndex();
-    if (!stallDetector.isStalled(flushIndex, matchIndexes, loop.nanos())) {
+    boolean isLogStalled = stallDetector.isStalled(flushIndex, matchIndexes, loop.nanos());
+    if (!isLogStalled && !isApplyStalled()) {
       boolean hasProposals = !proposals.isEmpty() || !deferred.isEmpty();
       if (stallDetector.needsProbe(flushIndex, hasProposals, loop.nanos())) {
         appendProbe();
@@ -417,9 +438,10 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
       checkAgain.run();
       return;
     }
+    stalledIndex = isLogStalled ? flushIndex + 1 : applyingIndex;
     LOG.log(
         Level.WARNING,
-        "writes to the Raft log in {0} have stalled; transferring leadership; check that disk",
+        "reads or writes in {0} have stalled; transferring leadership; check that disk",
         settings.directory());
     loop.onComplete(
         loop.runBlocking(() -> {
@@ -429,6 +451,23 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
         }),
         _ -> checkAgain.run(),
         loop::fatal);
+  }
+
+  /// The database may hang while the log is still writable. Only the time within one entry counts,
+  /// because a checkpoint between entries may take long on a healthy disk.
+  private boolean isApplyStalled() {
+    long applied = machine.getLastAppliedTermIndex().getIndex();
+    var others = new long[0];
+    if (applyingIndex > applied && division.getInfo().isLeader()) {
+      appliedIndexes.keySet().removeAll(unresponsiveMembers());
+      others =
+          members().stream()
+              .map(RaftMember::node)
+              .filter(node -> !node.equals(self.toString()))
+              .mapToLong(node -> appliedIndexes.getOrDefault(node, RaftLog.INVALID_LOG_INDEX))
+              .toArray();
+    }
+    return applyStallDetector.isStalled(applied, others, loop.nanos());
   }
 
   /// Bypasses the limiter, which may be waiting for the same disk. Only the entry's flush matters,
@@ -753,6 +792,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
   private final class RaftEventHandler implements RatisStateMachineAdapter.RaftEventListener {
     @Override
     public void onCommitted(TermIndex entry) {
+      applyingIndex = entry.getIndex();
       try {
         commitIndex.advance(entry);
       } catch (IOException e) {

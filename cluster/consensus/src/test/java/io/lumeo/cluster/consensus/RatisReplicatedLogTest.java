@@ -11,6 +11,7 @@ import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.RaftVoters;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.testing.Nightly;
+import io.lumeo.testing.Slow;
 import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -207,6 +208,49 @@ class RatisReplicatedLogTest {
         disk.complete(true);
       }
     }
+  }
+
+  /// The leader's log is still writable.
+  @Test
+  @Slow
+  void leaderWhoseDatabaseHangsHandsOver() throws IOException {
+    var disk = new CompletableFuture<Boolean>();
+    try (var group = new RatisTestCluster(directory, "a", "b", "c")) {
+      try {
+        var hung = until(() -> hangLeader(group, disk));
+        group.commit("during", SMALL);
+        assertThat(hung.state().commands).doesNotContain("during");
+      } finally {
+        disk.complete(true);
+      }
+      group.awaitConvergence("during");
+      until(() ->
+          Optional.of(group.running())
+              .filter(all -> all.stream().noneMatch(it -> it.ask(_ -> it.log().isDiskStalled()))));
+    }
+  }
+
+  /// Returns the former leader, or nothing if an ordinary election deposed it first.
+  private static Optional<RatisTestCluster.Server> hangLeader(
+      RatisTestCluster group, CompletableFuture<Boolean> end) {
+    var leader = group.leader();
+    var disk = end.copy();
+    leader.state().disk = disk;
+    long term = leader.ask(ReplicatedLog::status).term();
+    var proposal = leader.ask(log -> log.propose(new byte[SMALL]));
+    until(() -> {
+      for (var other : group.running()) {
+        long index = other.ask(ReplicatedLog::status).appliedIndex();
+        leader.loop().execute(() -> leader.log().recordAppliedIndex(other.name(), index));
+      }
+      return Optional.of(leader.ask(ReplicatedLog::status))
+          .filter(it -> it.term() > term || proposal.isDone());
+    });
+    if (leader.ask(_ -> leader.log().isDiskStalled())) {
+      return Optional.of(leader);
+    }
+    disk.complete(true);
+    return Optional.empty();
   }
 
   /// Ratis blocks an append while the queue of its log writer is full.

@@ -67,6 +67,11 @@ public interface ConsensusProvider {
   /// @throws IOException if the directory cannot be moved
   Path quarantine(Path directory) throws IOException;
 
+  /// Returns the sorted names of the results of [#quarantine] that still exist.
+  ///
+  /// @throws IOException if they cannot be listed
+  List<String> listQuarantined(Path directory) throws IOException;
+
   /// The result of [#readOffline].
   ///
   /// @param members those that the master last knew
@@ -104,5 +109,13 @@ public interface ConsensusProvider {
 
     /// The directory of its snapshots.
     Path snapshots();
+
+    /// Records how far another master has applied the log, which Raft does not report. A leader
+    /// hands over if its disk holds up an entry that a majority has applied. Called on the loop.
+    void recordAppliedIndex(String node, long index);
+
+    /// Whether this master began a handover because of its disk, and has not yet applied the entry
+    /// that was held up. Called on the loop.
+    boolean isDiskStalled();
   }
 }

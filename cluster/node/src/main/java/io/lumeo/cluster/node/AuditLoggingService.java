@@ -108,6 +108,7 @@ record AuditLoggingService(
           ClusterAdminRequest.ExplainSpace _,
           ClusterAdminRequest.GetChunk _,
           ClusterAdminRequest.GetLeader _,
+          ClusterAdminRequest.GetMasterHealth _,
           ClusterAdminRequest.GetTime _,
           ClusterAdminRequest.GetVolumes _,
           ClusterAdminRequest.ListPendingRenewals _,

@@ -75,13 +75,13 @@ final class MasterBootstrap implements NodeHealthReporter {
             role.maxLogBytes(),
             node.onFatal());
     var restore = new MasterRestorer(configuration, credentials);
-    var backup = restore.begin(consensus());
+    var consensus = consensus();
+    var backup = restore.begin(consensus);
     var raft =
-        new RaftLogOpener(configuration, settings, credentials, loop, network).open(consensus());
+        new RaftLogOpener(configuration, settings, credentials, loop, network).open(consensus);
     node.register(raft.stored());
     var log = node.register(raft.log());
     var versions = new PeerVersionTracker(loop, network, log, node.onFatal());
-    var disk = new MasterDiskMonitor(loop, raft.stored().store());
     var own =
         new MasterSettings(
             credentials.clusterUuid(),
@@ -100,6 +100,16 @@ final class MasterBootstrap implements NodeHealthReporter {
       DurableFiles.write(joinMarker, new byte[0]);
     }
     boolean mustJoin = Files.exists(joinMarker) && !configuration.masters().isEmpty();
+    var disk =
+        new MasterDiskMonitor(
+            loop,
+            network,
+            log,
+            () ->
+                new MasterDiskMonitor.Measurement(
+                    raft.stored().store().diskUsage(),
+                    Files.exists(joinMarker),
+                    consensus.listQuarantined(settings.directory())));
     loop.execute(() -> {
       backup.ifPresent(given -> {
         master.restoreFrom(given);

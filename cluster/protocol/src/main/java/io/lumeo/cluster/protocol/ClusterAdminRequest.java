@@ -3,6 +3,7 @@ package io.lumeo.cluster.protocol;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.ClusterTime;
 import io.lumeo.cluster.protocol.status.EnrolledPeer;
+import io.lumeo.cluster.protocol.status.MasterHealth;
 import io.lumeo.cluster.protocol.status.MasterRestoreReport;
 import io.lumeo.cluster.protocol.status.PendingRenewal;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
@@ -213,4 +214,7 @@ public sealed interface ClusterAdminRequest<R extends Record> extends ClusterReq
   /// @param node the master that replies
   /// @param leader null if it knows none
   record LeaderReply(String node, @Nullable String leader) {}
+
+  /// Asks any master about its own metadata disk. Requires protocol 1.3.
+  record GetMasterHealth() implements ClusterAdminRequest<MasterHealth> {}
 }

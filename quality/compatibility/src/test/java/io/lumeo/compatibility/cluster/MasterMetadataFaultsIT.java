@@ -21,6 +21,8 @@ import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.common.DurableFiles;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.TestTimeouts;
@@ -157,6 +159,10 @@ class MasterMetadataFaultsIT {
     }
 
     awaitLog(leader, "is full; free or add space", "will restart automatically");
+    awaitProblem(ProblemCode.MASTER_DOWN, leader);
+    await()
+        .untilAsserted(
+            () -> assertThat(mastersWith(ProblemCode.FOLLOWER_DISK_FULL)).contains(leader));
     mounts.forEach(mount -> run("mount", "-o", "remount,size=1g", mount));
     assertNothingLost();
     assertThat(cluster.process(leader).output()).doesNotContain("damaged");
@@ -198,10 +204,12 @@ class MasterMetadataFaultsIT {
     run("fsfreeze", "--freeze", raft(leader));
     try {
       addFiles();
-      awaitLog(leader, "have stalled; transferring leadership");
+      awaitProblem(ProblemCode.MASTER_DISK_STALLED, leader);
+      assertThat(cluster.leader()).isNotEqualTo(leader);
     } finally {
       run("fsfreeze", "--unfreeze", raft(leader));
     }
+    awaitProblem(ProblemCode.MASTER_DISK_STALLED);
     assertNothingLost();
   }
 
@@ -285,6 +293,24 @@ class MasterMetadataFaultsIT {
 
     awaitLog(master, "joined the Raft group");
     assertNothingLost();
+  }
+
+  @Test
+  void statusShowsAMasterThatIsStillRecovering() throws IOException {
+    startWithFiles();
+    var damaged = MASTERS.getLast();
+    cluster.kill(damaged);
+    Files.writeString(raft(damaged).resolveSibling("raft.seal"), "damaged");
+    for (var master : MASTERS.subList(0, 2)) {
+      var image = find(snapshots(master), "snapshot.*_*[0-9]").getFirst();
+      Files.delete(image);
+      run("mkfifo", image); // blocks the transfer
+    }
+
+    cluster.start(damaged);
+
+    awaitProblem(ProblemCode.MASTER_RECOVERING, damaged);
+    cluster.kill(MASTERS);
   }
 
   /// Each master is killed after its upgrade, and all are killed while their versions differ.
@@ -426,6 +452,24 @@ class MasterMetadataFaultsIT {
 
   private void awaitLog(String master, String... phrases) {
     await().untilAsserted(() -> assertThat(cluster.process(master).output()).contains(phrases));
+  }
+
+  private void awaitProblem(ProblemCode code, String... masters) {
+    await().untilAsserted(() -> assertThat(mastersWith(code)).containsExactly(masters));
+  }
+
+  private List<String> mastersWith(ProblemCode code) throws IOException {
+    var status =
+        cluster
+            .admin()
+            .call(
+                new ClusterAdminRequest.GetStatus(false),
+                Duration.ofSeconds(15),
+                TestTimeouts.HANG);
+    return status.problems().stream()
+        .filter(it -> it.code() == code)
+        .map(Problem::subject)
+        .toList();
   }
 
   private Path raft(String master) {

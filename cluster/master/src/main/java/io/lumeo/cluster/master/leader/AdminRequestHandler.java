@@ -97,6 +97,9 @@ public final class AdminRequestHandler {
           rebalancer.setLimit(bytesPerSecond);
       case ClusterAdminRequest.Revoke(var peer) -> trust.enrollment().revoke(peer);
       case ClusterAdminRequest.GetLeader _ -> CompletableFuture.completedFuture(leader(term.log()));
+      case ClusterAdminRequest.GetMasterHealth _ ->
+          ClusterException.failure(
+              ClusterException.Code.REFUSED, "this master does not monitor its disk");
       case ClusterAdminRequest.ListEnrolledPeers(var known) ->
           completedFuture(trust.enrollment().list(known));
       case ClusterAdminRequest.CertificateRequest<?> it -> trust.certificates().handle(it);

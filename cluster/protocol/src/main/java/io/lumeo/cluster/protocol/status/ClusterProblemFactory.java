@@ -11,6 +11,8 @@ import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
@@ -80,8 +82,27 @@ public final class ClusterProblemFactory {
         RemedyAction.ACCEPT_CLOCK.of());
   }
 
-  public static Problem masterDiskFull(String node) {
-    return problem(ProblemCode.MASTER_DISK_FULL, Map.of("node", node));
+  /// Returns the problems of one master's metadata disk.
+  public static List<Problem> masterProblems(MasterHealth health, boolean isLeader) {
+    var node = Map.of("node", health.node());
+    var problems = new ArrayList<Problem>();
+    if (health.diskNearlyFull()) {
+      problems.add(
+          problem(isLeader ? ProblemCode.MASTER_DISK_FULL : ProblemCode.FOLLOWER_DISK_FULL, node));
+    }
+    if (health.diskStalled()) {
+      problems.add(problem(ProblemCode.MASTER_DISK_STALLED, node));
+    }
+    if (health.isRecovering()) {
+      problems.add(problem(ProblemCode.MASTER_RECOVERING, node));
+    } else if (!health.quarantined().isEmpty()) {
+      problems.add(
+          problem(
+              ProblemCode.MASTER_RECOVERED,
+              Map.of(
+                  "node", health.node(), "directories", String.join(", ", health.quarantined()))));
+    }
+    return problems;
   }
 
   public static Problem masterMemoryFull(int percent) {
