@@ -21,6 +21,8 @@ public record RaftVoteFile(Path group) {
 
   private static final int SPARE_BYTES = 4096;
 
+  /// Verifies the file before Ratis starts.
+  ///
   /// @throws StorageException.Damaged if the process ended before [#repair]
   public void verify() throws IOException {
     if (isEmpty()) {

@@ -64,6 +64,8 @@ public record SnapshotStagingDirectory(Path group) {
     }
   }
 
+  /// Makes the renames durable.
+  ///
   /// @throws IOException if the renames cannot be synced
   public void onInstalled() throws IOException {
     DurableFiles.sync(group);

@@ -63,13 +63,15 @@ class RaftSnapshotSenderTest {
             .addService(new Follower(result, lag))
             .build()
             .start();
-    var chunks =
-        Stream.generate(
-                () -> {
-                  chunksRead.incrementAndGet();
-                  return InstallSnapshotRequestProto.getDefaultInstance();
-                })
-            .limit(CHUNKS);
+    Iterable<InstallSnapshotRequestProto> chunks =
+        () ->
+            Stream.generate(
+                    () -> {
+                      chunksRead.incrementAndGet();
+                      return InstallSnapshotRequestProto.getDefaultInstance();
+                    })
+                .limit(CHUNKS)
+                .iterator();
     try {
       new RaftSnapshotSender(
               _ ->
@@ -77,7 +79,7 @@ class RaftSnapshotSenderTest {
                       .usePlaintext()
                       .build(),
               timeout)
-          .send(RaftPeer.newBuilder().setId("b").build(), chunks::iterator, replies::add);
+          .send(RaftPeer.newBuilder().setId("b").build(), chunks, replies::add);
     } finally {
       server.shutdownNow().awaitTermination();
     }
