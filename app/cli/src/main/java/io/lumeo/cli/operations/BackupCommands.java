@@ -12,6 +12,7 @@ import io.lumeo.copies.restic.RepositoryChecker.DataSample;
 import io.lumeo.service.backup.BackupAccessService;
 import io.lumeo.service.backup.BackupService;
 import io.lumeo.service.backup.BackupView;
+import io.lumeo.service.backup.ClusterBackupView;
 import io.lumeo.service.backup.RepositoryOptions;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
@@ -23,6 +24,7 @@ import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
@@ -60,6 +62,14 @@ final class BackupCommands {
           Column.text("VERIFIED", BackupCommands::verification),
           Column.text("WRITER", BackupView::writer).ifWide(),
           Column.text("OWNED", (BackupView backup) -> backup.owned() ? "yes" : "no").ifWide());
+
+  private static final List<Column<ClusterBackupView>> CLUSTER_COLUMNS =
+      List.of(
+          Column.text("CLUSTER BACKUP", ClusterBackupView::name),
+          Column.text("TAKEN", backup -> backup.takenAt().truncatedTo(ChronoUnit.SECONDS)),
+          Column.text("HOST", ClusterBackupView::host),
+          Column.text("ID", ClusterBackupView::id).ifWide(),
+          Column.text("WRITER", ClusterBackupView::writer).ifWide());
 
   private final CliSession session;
 
@@ -161,7 +171,17 @@ final class BackupCommands {
       @Mixin CliConfigurationOptions options)
       throws StorageSystemException, IOException {
     var listing = backups(options).list(access.repository(repository));
-    session.printer(options).list(listing.backups(), COLUMNS);
+    var printer = session.printer(options);
+    printer.document(
+        Stream.concat(listing.backups().stream(), listing.clusterBackups().stream()).toList(),
+        () -> {
+          if (!listing.backups().isEmpty() || listing.clusterBackups().isEmpty()) {
+            printer.table(listing.backups(), COLUMNS);
+          }
+          if (!listing.clusterBackups().isEmpty()) {
+            printer.table(listing.clusterBackups(), CLUSTER_COLUMNS);
+          }
+        });
     listing.unreadable().values().forEach(session.console()::warn);
     return (listing.unreadable().isEmpty() ? ExitCode.OK : ExitCode.DAMAGED).code();
   }

@@ -24,6 +24,7 @@ import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -42,7 +43,10 @@ public record BackupService(ServiceContext context) {
   ///
   /// @param backups by date
   /// @param unreadable an error message for each damaged snapshot file, by its ID
-  public record BackupList(List<BackupView> backups, Map<String, String> unreadable) {}
+  public record BackupList(
+      List<BackupView> backups,
+      List<ClusterBackupView> clusterBackups,
+      Map<String, String> unreadable) {}
 
   /// The results of a backup.
   ///
@@ -161,9 +165,14 @@ public record BackupService(ServiceContext context) {
     try (var session = options.open(context, "")) {
       var listing = session.list();
       int others = listing.otherSnapshots().size();
-      if (listing.backups().isEmpty() && others > 0) {
+      var clusterBackups =
+          listing.otherSnapshots().stream()
+              .flatMap(it -> ClusterBackupView.of(it).stream())
+              .sorted(Comparator.comparing(ClusterBackupView::takenAt))
+              .toList();
+      if (listing.backups().isEmpty() && clusterBackups.isEmpty() && others > 0) {
         context.warn(
-            "%s has no volume backups, only other backups (%d), such as a cluster's; 'restic snapshots' lists them"
+            "%s has no volume or cluster backups, only other backups (%d); 'restic snapshots' lists them"
                 .formatted(listing.repository(), others));
       }
       var catalog = session.catalog().read();
@@ -171,6 +180,7 @@ public record BackupService(ServiceContext context) {
       listing.unreadable().forEach((id, message) -> unreadable.put(id.toString(), message));
       return new BackupList(
           listing.backups().stream().map(backup -> BackupView.of(backup, catalog)).toList(),
+          clusterBackups,
           unreadable);
     }
   }
