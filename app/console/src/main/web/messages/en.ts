@@ -91,6 +91,7 @@ export const en = {
     'cluster.backup': 'Take a backup of the cluster',
     'cluster.change': 'Change a cluster',
     'cluster.discard': 'Discard orphan extents',
+    'cluster.resume-expiry': 'Resume expiry',
     'cluster.restore': 'Restore without a datanode',
     'cluster.scan': 'Recalculate cluster usage',
     'config.reload': 'Load the configuration',

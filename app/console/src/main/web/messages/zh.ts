@@ -89,6 +89,7 @@ export const zh: Messages = {
     'cluster.backup': '备份集群',
     'cluster.change': '修改集群',
     'cluster.discard': '丢弃恢复时发现的数据',
+    'cluster.resume-expiry': '恢复过期处理',
     'cluster.restore': '不等待某个数据节点而恢复',
     'cluster.scan': '统计集群空间',
     'config.reload': '加载配置',

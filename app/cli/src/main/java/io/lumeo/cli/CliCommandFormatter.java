@@ -146,6 +146,7 @@ public final class CliCommandFormatter implements RemedyCommandFormatter {
       case BACK_UP_CLUSTER_DATA -> "cluster backup --data";
       case SHOW_RESTORE -> "cluster restore";
       case RECOVER_FILES -> "cluster recover-files";
+      case RESUME_EXPIRY -> "cluster resume-expiry";
       case EXPLAIN_MASTER_EXPORT -> "cluster export-master --help";
       case EXPLAIN_SALVAGE -> "cluster salvage --help";
       case MOVE_MASTERS -> "cluster move-masters {move} --config {file}";

@@ -103,7 +103,10 @@ class HostConfirmationTest {
     known.add("cluster salvage"); // likewise
     known.addAll(
         List.of(
-            "cluster restore", "cluster discard", "cluster recover-files")); // ClusterBackupTest
+            "cluster restore",
+            "cluster discard",
+            "cluster recover-files",
+            "cluster resume-expiry")); // ClusterBackupTest
 
     assertThat(commands.having("--yes")).isEqualTo(known);
   }

@@ -134,7 +134,9 @@ class ClusterBackupTest {
       upload(cluster, "notes");
       cluster.refused(ExitCode.NOT_FOUND, "cluster restore");
       var taken = cluster.lumeo("cluster backup DIR/metadata");
-      assertThat(cluster.lumeo("backup list DIR/metadata")).contains("only other backups (1)");
+      assertThat(cluster.lumeo("backup list DIR/metadata"))
+          .contains("CLUSTER BACKUP", "metadata_backup_");
+      assertThat(cluster.lumeo("backup list DIR/metadata -o json")).contains("metadata_backup_");
       cluster.refused(ExitCode.NOT_FOUND, "backup verify DIR/metadata/data_backup_20200101_000000");
       cluster.write("db", 0, 2);
       revokeAndAwait(cluster, "alice");
@@ -185,6 +187,12 @@ class ClusterBackupTest {
           .contains("empty files and server-side copies")
           .hasLineCount(3);
       assertThat(download(cluster, "lost+found/later")).isEqualTo(TEXT);
+      assertThat(cluster.run("cluster status").output()).contains("lumeo cluster resume-expiry");
+      assertThat(cluster.lumeo("cluster restore")).contains("lumeo cluster resume-expiry");
+      assertThat(cluster.system().isExpiryPaused()).isTrue();
+      cluster.refused(ExitCode.USAGE, "cluster resume-expiry");
+      cluster.lumeo("cluster resume-expiry --yes");
+      assertThat(cluster.system().isExpiryPaused()).isFalse();
       revokeAndAwait(cluster, "bob"); // the masters' counter is 1 again, like the datanode's
       cluster.lumeo("cluster adopt %s again".formatted(made));
       assertThat(cluster.read("again", EXTENT)).isEqualTo(3);

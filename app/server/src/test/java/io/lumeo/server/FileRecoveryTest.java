@@ -14,8 +14,13 @@ import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.ReplicaState;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
+import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileSegment;
+import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.cluster.protocol.files.ObjectLockConfig;
+import io.lumeo.cluster.protocol.files.ObjectRetention;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.TestTimeouts;
 import java.io.ByteArrayInputStream;
@@ -47,12 +52,15 @@ class FileRecoveryTest {
     try (var cluster = ClusterFixture.start(directory, 1, 3);
         var admin = ClusterAdminClient.open(cluster.nodes().credentials())) {
       cluster.lumeo("client rule single/ --replicas 1");
+      cluster.lumeo("client rule vault/ --replicas 1");
       cluster.lumeo("client rule coded/ --erasure-coding 2+1");
       long upload;
+      List<FileVersion> vault;
       try (var files = ClusterFileStore.open(admin)) {
         put(files, "replaced", 10);
         put(files, "single/moved", SPAN + 100);
         put(files, "locked", 10);
+        vault = fillVault(files);
         long junk = put(files, "single/junk", SPAN + (1 << 20));
         cluster.lumeo("cluster backup DIR/metadata");
 
@@ -73,13 +81,16 @@ class FileRecoveryTest {
       restoreMaster(cluster);
       assertThat(cluster.lumeo("cluster restore"))
           .contains(
-              "missing file: single/moved", "newer than the backup: ~segment-", "fragments of");
+              "missing file: single/moved",
+              "missing file: vault/copy",
+              "newer than the backup: ~segment-",
+              "fragments of");
       try (var files = ClusterFileStore.open(admin)) {
         assertThatThrownBy(() -> read(files, "single/junk"))
             .hasMessageContaining("the data is gone");
         assertThat(cluster.run("cluster recover-files -n --discard --yes").output())
             .contains("data was not found in any segment", "the segments are kept");
-        files.delete("single/junk", FilePrecondition.NONE);
+        cluster.lumeo("client delete single/junk --now --yes");
         assertThat(cluster.lumeo("cluster recover-files -n")).contains("to be recovered as lost+");
         assertThat(files.head("lost+found/replaced")).isEmpty();
         assertThat(cluster.refused(ExitCode.USAGE, "cluster recover-files --in-place"))
@@ -89,8 +100,13 @@ class FileRecoveryTest {
         assertThat(cluster.lumeo("cluster recover-files --in-place --discard --yes"))
             .contains("if this upload was refused, the right content is in " + kept)
             .contains("its end may be missing", "as lost+found/earlier-")
-            .doesNotContain("forged");
+            .contains("relinked")
+            .doesNotContain("forged", "/vault/");
 
+        for (var version : vault) {
+          assertThat(files.version(version.id())).hasValue(version);
+          assertThat(files.verify(version, _ -> {})).isEmpty();
+        }
         uploaded.remove("single/junk");
         uploaded.put(kept, uploaded.remove("locked"));
         uploaded.put("lost+found/upload-%d/parts".formatted(upload), uploaded.get("parts"));
@@ -103,8 +119,27 @@ class FileRecoveryTest {
         assertThat(files.head("coded/file").orElseThrow().metadata()).containsEntry("of", "test");
       }
       assertThat(cluster.lumeo("cluster restore"))
-          .doesNotContain("ORPHAN", "newer than the backup");
+          .doesNotContain("ORPHAN", "missing file", "newer than the backup");
     }
+  }
+
+  /// Creates locked versions: an old one, a multipart object and its copy.
+  private List<FileVersion> fillVault(ClusterFileStore files) throws IOException {
+    files.enableVersioning("vault");
+    files.apply(
+        new ClusterFileChange.ConfigureObjectLock(
+            "vault", new ObjectLockConfig(ObjectRetention.Mode.COMPLIANCE, 1, 0)));
+    put(files, "vault/parts", 40);
+    long upload = files.beginUpload("vault/parts", Map.of()).id();
+    var bytes = bytes("vault/parts", 100);
+    var parts =
+        List.of(
+            files.putPart(upload, 1, new ByteArrayInputStream(bytes, 0, 60), () -> ""),
+            files.putPart(upload, 2, new ByteArrayInputStream(bytes, 60, 40), () -> ""));
+    long id = files.completeUpload(upload, parts, Map.of(), FilePrecondition.NONE).id();
+    files.copy(id, "vault/copy", null, FilePrecondition.NONE);
+    uploaded.put("vault/copy", bytes);
+    return files.list(FileListingQuery.of(FileListingQuery.Scope.VERSIONS, "vault/", "")).files();
   }
 
   /// Uploads a file that starts with a forged span header, valid for the segment's next block and

@@ -1,10 +1,8 @@
 package io.lumeo.s3;
 
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.MultipartUpload;
+import io.lumeo.cluster.protocol.files.S3ObjectMetadata;
 import io.lumeo.s3.S3Exception.Code;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -13,24 +11,13 @@ import java.util.StringJoiner;
 /// The part sizes of a multipart object, for reads by `partNumber`. They are stored run-length
 /// encoded in its metadata: `3*5242880,1*1024`.
 record MultipartPartSizes(List<Long> bytes) {
-  static final String KEY = "x-amz-mp-parts";
 
   /// The metadata space that remains after user metadata and a checksum.
   private static final int MAX_CHARACTERS = 600;
 
-  /// Returns empty for a single-part object. Validates the metadata, which non-S3 clients can
-  /// write.
+  /// Returns empty for a single-part object.
   static Optional<MultipartPartSizes> of(FileVersion file) {
-    var bytes = new ArrayList<Long>();
-    for (var run : file.metadata().getOrDefault(KEY, "").split(",", -1)) {
-      if (!run.matches("\\d{1,5}\\*\\d{1,13}") || bytes.size() > MultipartUpload.MAX_PARTS) {
-        return Optional.empty();
-      }
-      var sides = run.split("\\*", 2);
-      bytes.addAll(Collections.nCopies(Integer.parseInt(sides[0]), Long.valueOf(sides[1])));
-    }
-    return Optional.of(new MultipartPartSizes(bytes))
-        .filter(it -> it.totalBytes(bytes.size()) == file.sizeBytes());
+    return S3ObjectMetadata.partSizes(file).map(MultipartPartSizes::new);
   }
 
   /// Returns the metadata to add; empty if the encoding would be too long.
@@ -43,7 +30,9 @@ record MultipartPartSizes(List<Long> bytes) {
         first = next;
       }
     }
-    return text.length() <= MAX_CHARACTERS ? Map.of(KEY, text.toString()) : Map.of();
+    return text.length() <= MAX_CHARACTERS
+        ? Map.of(S3ObjectMetadata.PART_SIZES, text.toString())
+        : Map.of();
   }
 
   /// @param number from 1

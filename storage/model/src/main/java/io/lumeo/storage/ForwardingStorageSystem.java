@@ -91,6 +91,11 @@ public abstract class ForwardingStorageSystem implements StorageSystem {
   }
 
   @Override
+  public boolean isExpiryPaused() throws StorageSystemException {
+    return forward(StorageSystem::isExpiryPaused);
+  }
+
+  @Override
   public List<UsageSample> usage() throws StorageSystemException {
     return forward(target -> target.usage());
   }

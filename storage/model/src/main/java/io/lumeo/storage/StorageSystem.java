@@ -92,6 +92,14 @@ public interface StorageSystem {
     return now.isStale() || now.volume(volume).filter(Volume::open).isPresent();
   }
 
+  /// Whether scheduled retention and the trash must delete nothing, because the system's metadata
+  /// was restored and may lack later holds.
+  ///
+  /// @throws StorageSystemException if the system cannot be queried
+  default boolean isExpiryPaused() throws StorageSystemException {
+    return false;
+  }
+
   /// Samples the usage of all pools and volumes without taking the system's locks. Cheap enough to
   /// poll every few seconds.
   ///

@@ -503,7 +503,7 @@ public final class ClusterCommands {
       description = {
         "Recover files that were uploaded or moved after the restored backup was taken.",
         "Files that were deleted later may also reappear. The command is safe to repeat.",
-        "Empty files and server-side copies cannot be recovered."
+        "Empty files and server-side copies newer than the backup cannot be recovered."
       })
   void recoverFiles(
       @Mixin ClusterOptions options,
@@ -539,11 +539,27 @@ public final class ClusterCommands {
     if (!result.isComplete()) {
       throw new StorageSystemException.CommandFailed(
           "some files cannot be recovered, so the segments are kept; start all datanodes"
-              + " and retry, or delete the segments with 'lumeo cluster discard'");
+              + " or permanently delete the lost versions, and retry; or delete the segments with 'lumeo cluster discard'");
     }
     if (discard && !dryRun && !result.segments().isEmpty()) {
       cluster.discardSegments(result);
     }
+  }
+
+  @Command(
+      name = "resume-expiry",
+      description = {
+        "Resume deletion by age, which a metadata restore pauses.",
+        "First repeat all changes to retention, holds, rules and the trash since the backup."
+      })
+  void resumeExpiry(
+      @Mixin ClusterOptions options,
+      @Option(
+              names = {"-y", "--yes"},
+              description = "Do not ask for confirmation.")
+          boolean yes)
+      throws StorageSystemException, IOException {
+    printer(options).done("expiry is resumed", recovery(options, yes).resumeExpiry());
   }
 
   @Command(

@@ -20,6 +20,7 @@ final class FileRecoveryFormatter {
           result.files(),
           List.of(
               Column.text("FILE", file -> ResultPrinter.oneLine(file.path())),
+              Column.text("ID", file -> file.version() == 0 ? "-" : String.valueOf(file.version())),
               Column.number("SIZE", file -> HumanFormat.bytes(file.sizeBytes())),
               Column.text("UPLOADED", it -> it.uploadedAt().truncatedTo(ChronoUnit.SECONDS)),
               Column.text("RESULT", file -> ResultPrinter.oneLine(meaning(file, dryRun)))));
@@ -36,6 +37,7 @@ final class FileRecoveryFormatter {
     return switch (file.state()) {
       case PRESENT -> "already present" + as;
       case RECOVERED -> toBe + "recovered" + as;
+      case RELINKED -> toBe + "relinked";
       case CONTESTED ->
           toBe + "recovered; if this upload was refused, the right content is in " + file.problem();
       case JOINED -> toBe + "joined from parts" + as + "; its end may be missing";

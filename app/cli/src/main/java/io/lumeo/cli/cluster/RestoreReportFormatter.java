@@ -3,6 +3,7 @@ package io.lumeo.cli.cluster;
 import io.lumeo.cli.ResultPrinter;
 import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.cluster.protocol.files.FileSegment;
+import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
 import io.lumeo.cluster.protocol.status.MasterRestoreReport;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.cluster.ClusterRecoveryService;
@@ -63,6 +64,10 @@ final class RestoreReportFormatter {
     report
         .missingFiles()
         .forEach(path -> printer.line("missing file: " + HumanFormat.sanitize(path)));
+    if (!report.lostSegments().isEmpty()) {
+      printer.line(
+          "'lumeo cluster recover-files' relinks moved data, and lists every version that is lost");
+    }
     if (!report.orphans().isEmpty()) {
       printer.table(report.orphans(), ORPHANS);
       printer.line(
@@ -76,6 +81,9 @@ final class RestoreReportFormatter {
           ("%s missed the restore and is excluded from the cluster; restore again while it"
                   + " is running, or wipe the datanode with 'lumeo cluster discard'")
               .formatted(node));
+    }
+    if (Boolean.TRUE.equals(report.expiryPaused())) {
+      printer.line(ClusterProblemFactory.expiryPaused().message());
     }
     if (!report.suspendedKeys().isEmpty()) {
       printer.line(

@@ -9,6 +9,7 @@ import io.lumeo.cluster.protocol.RpcTransport;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.ClusterFileStats;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
+import io.lumeo.cluster.protocol.files.FileSpan;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -145,6 +146,10 @@ public final class AsyncFileClient {
 
   CompletableFuture<MemorySegment> read(ChecksummedFileChunk chunk) {
     return reader.read(chunk);
+  }
+
+  CompletableFuture<Ack> relocate(FileSpan span, RedundancyPolicy policy, MemorySegment data) {
+    return compactor.relocate(span, policy, data, null);
   }
 
   EventLoop loop() {

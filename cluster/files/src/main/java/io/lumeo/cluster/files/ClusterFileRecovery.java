@@ -11,9 +11,13 @@ import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.ClusterRequestSender;
 import io.lumeo.cluster.protocol.files.ClusterFileHealth;
+import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.files.FileSpan;
 import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.cluster.protocol.files.MultipartUpload;
 import io.lumeo.cluster.protocol.status.MasterRestoreReport;
 import io.lumeo.common.ProgressMonitor;
 import java.io.IOException;
@@ -22,16 +26,20 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
-/// Recovers files that restored masters do not know or cannot locate, using the span headers in the
-/// segments. It only reads the segments and uploads the files again, so it is safe to repeat.
+/// Recovers files after a restore of the masters. It [relinks][MovedSpanRelinker] the moved data of
+/// the files that they know, and uploads the others again, using the span headers in the segments.
+/// It only reads those segments, so it is safe to repeat.
 public final class ClusterFileRecovery {
   /// Recovery options.
   ///
@@ -73,6 +81,22 @@ public final class ClusterFileRecovery {
       return parts.stream().mapToLong(it -> it.header().fileBytes()).sum();
     }
 
+    List<List<Integer>> spanChecksums() {
+      return parts.stream()
+          .flatMap(it -> it.header().spans().stream())
+          .map(FileSpan::checksums)
+          .toList();
+    }
+
+    boolean isAmong(List<MultipartUpload.Part> committed) {
+      var etags =
+          committed.stream()
+              .collect(Collectors.toMap(MultipartUpload.Part::number, MultipartUpload.Part::etag));
+      return parts.stream()
+          .map(LocatedHeader::header)
+          .allMatch(it -> it.etag().equals(etags.get(it.name().part())));
+    }
+
     String etag() {
       var etags = parts.stream().map(it -> it.header().etag()).toList();
       return isMultipart() ? EtagCalculator.multipart(etags) : etags.getFirst();
@@ -84,12 +108,15 @@ public final class ClusterFileRecovery {
         Comparator.comparing(Key::path).thenComparingLong(Key::upload).thenComparing(Key::etag);
   }
 
-  private final ClusterAdminClient admin;
+  private final ClusterRequestSender admin;
   private final ClusterFileStore files;
   private final Options options;
   private final MasterRestoreReport report;
 
-  private ClusterFileRecovery(ClusterAdminClient admin, ClusterFileStore files, Options options)
+  /// The outcome for each version that had data in a lost segment.
+  private final Map<Long, State> relinkStates = new HashMap<>();
+
+  private ClusterFileRecovery(ClusterRequestSender admin, ClusterFileStore files, Options options)
       throws IOException {
     this.admin = admin;
     this.files = files;
@@ -103,36 +130,57 @@ public final class ClusterFileRecovery {
   public static Result run(ClusterAdminClient admin, Options options, ProgressMonitor progress)
       throws IOException {
     try (var files = ClusterFileStore.open(admin)) {
-      return new ClusterFileRecovery(admin, files, options).run(progress);
+      return run(admin, files, options, progress);
     }
+  }
+
+  /// Runs a recovery through an open store.
+  ///
+  /// @throws ClusterException `NOT_FOUND` if the masters were not restored, `BUSY` during a restore
+  public static Result run(
+      ClusterRequestSender admin, ClusterFileStore files, Options options, ProgressMonitor progress)
+      throws IOException {
+    return new ClusterFileRecovery(admin, files, options).run(progress);
   }
 
   private Result run(ProgressMonitor progress) throws IOException {
     var problems = new ArrayList<String>();
+    if (report.lostSegments().isEmpty() && !report.missingFiles().isEmpty()) {
+      problems.add(
+          "cannot relink moved files: an earlier release restored the masters; upgrade them, take a new metadata backup, and restore that");
+    }
     var all = OrphanSegmentFinder.find(admin, report, problems);
     var scan = new FileSpanHeaderScanner(files.geometry(), files::read);
     problems.addAll(scanAll(all, scan, progress));
     var spans = new OrphanFileDataReader(admin, files, all, scan);
-    var versions = versions(scan.headers());
+    var relinker =
+        new MovedSpanRelinker(
+            admin, files, spans, Set.copyOf(report.lostSegments()), options.dryRun());
+    var known = relinker.run(progress);
+    known.forEach(file -> relinkStates.put(file.version(), file.state()));
+    var versions = withoutKnown(versions(scan.headers()), relinker);
     var done = new ArrayList<RecoveredFile>();
-    var saved = new HashSet<String>();
+
     for (var pathVersions : latestFirstByPath(versions)) {
       for (var version : pathVersions) {
         progress.report("recover the files", done.size(), versions.size());
         done.add(recover(version, pathVersions, spans));
-        if (done.getLast().state() != State.LOST) {
-          saved.add(version.etag());
-        }
       }
     }
-    done.addAll(stillMissing(saved));
-    done.sort(Comparator.comparing(RecoveredFile::path));
-    if (report.missingFiles().size() >= MasterRestoreReport.MAX_MISSING_FILES) {
-      problems.add("the restore report is truncated, so more files from the backup may be missing");
+    for (var file : known) {
+      // A lost version that a newer upload has replaced in place is reported with that upload.
+      if (file.state() != State.LOST
+          || file.version() == 0
+          || files.version(file.version()).isPresent()) {
+        done.add(file);
+      }
     }
+    done.sort(Comparator.comparing(RecoveredFile::path));
+
     var segments = new TreeSet<>(report.heldSegments());
-    scan.headers().forEach(located -> segments.add(located.location().orphan().id()));
-    segments.addAll(spans.used());
+    all.stream()
+        .filter(it -> scan.hasHeader(it) || it.hasSegmentLabel())
+        .forEach(it -> segments.add(it.id()));
     return new Result(done, List.copyOf(segments), problems);
   }
 
@@ -180,26 +228,58 @@ public final class ClusterFileRecovery {
         .values();
   }
 
-  /// Compaction may have moved their data, without named headers, into segments that will be
-  /// discarded.
-  ///
-  /// @param saved the ETags of all recovered files
-  private List<RecoveredFile> stillMissing(Set<String> saved) throws IOException {
-    var lost = new ArrayList<RecoveredFile>();
-    for (var path : report.missingFiles()) {
-      var file = files.head(path).orElse(null);
-      if (file != null
-          && !file.deleteMarker()
-          && isFromBackup(file)
-          && !saved.contains(file.etag())) {
-        var problem =
-            "the file's data was not found in any segment; if the file was deleted after"
-                + " the backup, delete it again";
-        lost.add(
-            new RecoveredFile(path, file.sizeBytes(), file.modifiedAt(), State.LOST, "", problem));
+  /// Omits what compaction has merely moved: the headers of data that a version or an unfinished
+  /// upload still has, possibly under another name.
+  private List<Version> withoutKnown(List<Version> found, MovedSpanRelinker relinker)
+      throws IOException {
+    var known = new HashSet<Version>();
+    var moved = found.stream().filter(it -> it.name().isMoved()).collect(groupingBy(Version::etag));
+    var uploads =
+        found.stream()
+            .filter(Version::isMultipart)
+            .collect(groupingBy(it -> it.spanChecksums().getFirst()));
+    var query =
+        moved.isEmpty() && uploads.isEmpty()
+            ? null
+            : FileListingQuery.of(FileListingQuery.Scope.VERSIONS, "", "");
+    while (query != null) {
+      var page = files.list(query);
+      for (var file : page.files()) {
+        if (isFromBackup(file) && !isMissing(file)) {
+          moved.getOrDefault(file.etag(), List.of()).stream()
+              .filter(
+                  it -> it.name().path().equals(file.path()) || !it.at().isAfter(file.modifiedAt()))
+              .forEach(known::add);
+          known.addAll(uploadsIn(file, uploads, relinker));
+        }
+      }
+      query = page.next();
+    }
+    for (var upload : found.stream().filter(Version::isMultipart).toList()) {
+      if (upload.isAmong(relinker.partsOf(upload.name().upload()))) {
+        known.add(upload);
       }
     }
-    return lost;
+    return found.stream().filter(it -> !known.contains(it)).toList();
+  }
+
+  /// Returns the uploads that began before a version was created, and whose data it contains.
+  ///
+  /// @param uploads by the checksums of their first span
+  private static List<Version> uploadsIn(
+      FileVersion file, Map<List<Integer>, List<Version>> uploads, MovedSpanRelinker relinker)
+      throws IOException {
+    if (uploads.isEmpty() || !EtagCalculator.isMultipart(file.etag())) {
+      return List.of();
+    }
+    var checksums =
+        relinker.spansOf(file).stream()
+            .map(it -> it.span().checksums())
+            .collect(Collectors.toSet());
+    return checksums.stream()
+        .flatMap(it -> uploads.getOrDefault(it, List.of()).stream())
+        .filter(it -> it.name().upload() < file.id() && checksums.containsAll(it.spanChecksums()))
+        .toList();
   }
 
   /// A later upload may have been refused, so earlier ones are kept too, and so is what it
@@ -297,13 +377,13 @@ public final class ClusterFileRecovery {
   }
 
   private boolean isReadable(FileVersion file) throws IOException {
-    return !isMissing(file)
-        && admin.call(new ClusterFileRequest.GetHealth(file.id())).state()
+    return relinkStates.get(file.id()) == State.RELINKED
+        || admin.call(new ClusterFileRequest.GetHealth(file.id())).state()
             != ClusterFileHealth.State.UNAVAILABLE;
   }
 
   private boolean isMissing(FileVersion file) {
-    return report.missingFiles().contains(file.path()) && isFromBackup(file);
+    return relinkStates.get(file.id()) == State.LOST;
   }
 
   private boolean isFromBackup(FileVersion file) {
@@ -337,6 +417,6 @@ public final class ClusterFileRecovery {
 
   private static RecoveredFile result(Version version, State state, String target, String problem) {
     return new RecoveredFile(
-        version.name().path(), version.sizeBytes(), version.at(), state, target, problem);
+        version.name().path(), 0, version.sizeBytes(), version.at(), state, target, problem);
   }
 }

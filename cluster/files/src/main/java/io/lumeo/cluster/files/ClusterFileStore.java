@@ -22,11 +22,13 @@ import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileSpan;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PushbackInputStream;
 import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -40,6 +42,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
@@ -64,7 +67,7 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
   }
 
   private ClusterFileStore(AsyncFileClient client, Runnable onClose) {
-    this(client, new EventLoopBridge(client.loop()), onClose, new PrefetchedAnswers());
+    this(client, new EventLoopBridge(client.loop(), _ -> {}), onClose, new PrefetchedAnswers());
   }
 
   private ClusterFileStore(
@@ -76,6 +79,18 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
     this.bridge = bridge;
     this.onClose = onClose;
     this.prefetched = prefetched;
+  }
+
+  /// Creates a store on a loop that has no thread of its own, as in a simulation.
+  ///
+  /// @param runUntilDone runs the loop until the given result is complete
+  public static ClusterFileStore drivenBy(
+      AsyncFileClient client, Consumer<CompletableFuture<?>> runUntilDone) {
+    return new ClusterFileStore(
+        client,
+        new EventLoopBridge(client.loop(), runUntilDone),
+        () -> {},
+        new PrefetchedAnswers());
   }
 
   /// Opens a store with an embedded gateway that does not listen, for commands and tests.
@@ -471,6 +486,15 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
 
   MemorySegment read(ChecksummedFileChunk chunk) throws IOException {
     return bridge.call(() -> client.read(chunk));
+  }
+
+  /// Reads a range of a version or upload part.
+  List<ByteBuffer> readRange(long id, long position, int lengthBytes) throws IOException {
+    return bridge.call(() -> client.reader(id).read(position, lengthBytes));
+  }
+
+  void relocate(FileSpan span, RedundancyPolicy policy, byte[] data) throws IOException {
+    bridge.call(() -> client.relocate(span, policy, MemorySegment.ofArray(data)));
   }
 
   private record UploadResult(

@@ -74,4 +74,8 @@ public final class EtagCalculator {
     etags.forEach(etag -> digest.update(HexFormat.of().parseHex(etag)));
     return of(digest) + "-" + etags.size();
   }
+
+  static boolean isMultipart(String etag) {
+    return etag.contains("-");
+  }
 }

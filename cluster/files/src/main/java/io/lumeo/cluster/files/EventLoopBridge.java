@@ -9,16 +9,19 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Lets other threads start work on an event loop, and wait for it. Thread-safe.
 final class EventLoopBridge {
   private final EventLoop loop;
+  private final Consumer<CompletableFuture<?>> onStarted;
   private final Map<Object, CompletableFuture<?>> unfinished = new ConcurrentHashMap<>();
   private volatile @Nullable ClusterException ended;
 
-  EventLoopBridge(EventLoop loop) {
+  EventLoopBridge(EventLoop loop, Consumer<CompletableFuture<?>> onStarted) {
+    this.onStarted = onStarted;
     this.loop = loop;
   }
 
@@ -35,6 +38,7 @@ final class EventLoopBridge {
     if (failure == null) {
       loop.execute(
           () -> loop.onComplete(work.get(), result::complete, result::completeExceptionally));
+      onStarted.accept(result);
     } else {
       result.completeExceptionally(failure);
     }

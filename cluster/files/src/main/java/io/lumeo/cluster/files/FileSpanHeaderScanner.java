@@ -9,8 +9,12 @@ import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.IntStream;
 
 /// Scans orphan segments for [FileSpanHeader]s and possible span starts. Not thread-safe.
 final class FileSpanHeaderScanner {
@@ -31,8 +35,9 @@ final class FileSpanHeaderScanner {
   private final ChunkReader reader;
   private final int chunkBytes;
   private final List<LocatedHeader> headers = new ArrayList<>();
+  private final Set<String> withHeaders = new HashSet<>();
 
-  /// By the checksum of the chunk that begins there.
+  /// By the [#fingerprint] of the span that may begin there.
   private final Map<Integer, List<SpanLocation>> locations = new HashMap<>();
 
   FileSpanHeaderScanner(ExtentGeometry geometry, ChunkReader reader) {
@@ -47,31 +52,42 @@ final class FileSpanHeaderScanner {
 
   /// Where compaction may have put a span.
   List<SpanLocation> locationsOf(FileSpan span) {
-    return locations.getOrDefault(span.checksums().getFirst(), List.of());
+    return locations.getOrDefault(fingerprint(span), List.of());
   }
 
-  /// Scans the data past the end known to the masters.
+  /// Scans a segment. Only headers past the end known to the masters name files. Before that end,
+  /// there may be spans whose move was not yet committed at the backup.
   ///
   /// @throws ClusterException if a range is unreadable; earlier results are kept
   void scan(OrphanSegment orphan) throws IOException {
+    int knownEnd = orphan.segment().endBytes();
+    scan(orphan, knownEnd, orphan.sizeBytes());
+    scan(orphan, 0, Math.min(knownEnd, orphan.sizeBytes()));
+  }
+
+  /// Whether an orphan has a valid header, which shows that it is a segment.
+  boolean hasHeader(OrphanSegment orphan) {
+    return withHeaders.contains(orphan.id());
+  }
+
+  private void scan(OrphanSegment orphan, int from, int end) throws IOException {
     var window = new ScanBuffer(orphan);
-    int offset =
-        Math.ceilDiv(orphan.segment().endBytes(), FileSpanHeader.ALIGNMENT)
-            * FileSpanHeader.ALIGNMENT;
-    while (offset <= orphan.sizeBytes() - FileSpanHeader.HEAD_BYTES) {
+    var fullSpans = new FullSpanFinder(window, from, end);
+    int offset = Math.ceilDiv(from, FileSpanHeader.ALIGNMENT) * FileSpanHeader.ALIGNMENT;
+    while (offset <= end - FileSpanHeader.HEAD_BYTES) {
+      fullSpans.advanceTo(offset);
       var head = window.at(offset, FileSpanHeader.HEAD_BYTES);
       int next =
           head.getLong(0) == FileSpanHeader.MAGIC
               ? parseHeader(window, offset, head.getInt(Long.BYTES))
               : 0;
-      if (next == 0 && offset % geometry.blockBytes() == 0) {
-        addFullSpanCandidate(window, offset);
-      }
+
       offset =
           next == 0
               ? window.nextCandidate(offset + FileSpanHeader.ALIGNMENT)
               : Math.ceilDiv(next, FileSpanHeader.ALIGNMENT) * FileSpanHeader.ALIGNMENT;
     }
+    fullSpans.advanceTo(end);
   }
 
   /// Returns the offset after the header's span, or 0 if there is no valid header.
@@ -88,23 +104,51 @@ final class FileSpanHeaderScanner {
       return 0;
     }
     var location = new SpanLocation(orphan, offset + lengthBytes);
-    if (header.name().equals(UploadedFileOrPart.NONE)) {
-      add(header.ownSpan().checksums().getFirst(), location);
-    } else {
+    withHeaders.add(orphan.id());
+    add(header.ownSpan(), location);
+    if (offset >= orphan.segment().endBytes() && !header.name().equals(UploadedFileOrPart.NONE)) {
       headers.add(new LocatedHeader(header, location));
     }
     return location.offset() + header.ownSpan().lengthBytes();
   }
 
-  private void addFullSpanCandidate(ScanBuffer window, int offset) throws IOException {
-    if (offset <= window.orphan.sizeBytes() - FileSpan.maxBytes(geometry)) {
-      var chunk = MemorySegment.ofBuffer(window.at(offset, chunkBytes));
-      add(FileSpanChecksums.ofChunk(chunk), new SpanLocation(window.orphan, offset));
-    }
+  private void add(FileSpan span, SpanLocation location) {
+    locations.computeIfAbsent(fingerprint(span), _ -> new ArrayList<>(1)).add(location);
   }
 
-  private void add(int checksum, SpanLocation location) {
-    locations.computeIfAbsent(checksum, _ -> new ArrayList<>(1)).add(location);
+  private static int fingerprint(FileSpan span) {
+    return Objects.hash(span.lengthBytes(), span.checksums());
+  }
+
+  /// Takes every block for the start of a full span without a header. That includes the blocks that
+  /// a header claims, because the next writer overwrites a span that was never committed.
+  private final class FullSpanFinder {
+    private final ScanBuffer window;
+    private final int end;
+    private final Map<Integer, Integer> checksumByOffset = new HashMap<>();
+    private int next;
+
+    FullSpanFinder(ScanBuffer window, int from, int end) {
+      this.window = window;
+      this.end = end;
+      next = Math.ceilDiv(from, geometry.blockBytes()) * geometry.blockBytes();
+    }
+
+    void advanceTo(int offset) throws IOException {
+      int spanBytes = FileSpan.maxBytes(geometry);
+      for (; next <= Math.min(offset, end - chunkBytes); next += geometry.blockBytes()) {
+        checksumByOffset.put(
+            next, FileSpanChecksums.ofChunk(MemorySegment.ofBuffer(window.at(next, chunkBytes))));
+        int start = next + chunkBytes - spanBytes;
+        if (checksumByOffset.containsKey(start)) {
+          var checksums =
+              IntStream.iterate(start, at -> at <= next, at -> at + chunkBytes)
+                  .mapToObj(checksumByOffset::get)
+                  .toList();
+          add(new FileSpan(0, start, spanBytes, checksums), new SpanLocation(window.orphan, start));
+        }
+      }
+    }
   }
 
   /// A forward-only buffer around the scan position.

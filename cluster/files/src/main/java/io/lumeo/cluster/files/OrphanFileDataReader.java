@@ -3,8 +3,8 @@ package io.lumeo.cluster.files;
 import io.lumeo.cluster.files.FileSpanHeaderScanner.LocatedHeader;
 import io.lumeo.cluster.files.FileSpanHeaderScanner.SpanLocation;
 import io.lumeo.cluster.files.OrphanSegmentFinder.OrphanSegment;
-import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterRequestSender;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileSpan;
@@ -12,12 +12,12 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /// Reads the spans listed in span headers, from their original locations or wherever compaction has
@@ -27,14 +27,13 @@ final class OrphanFileDataReader {
     byte[] read() throws IOException;
   }
 
-  private final ClusterAdminClient admin;
+  private final ClusterRequestSender admin;
   private final ClusterFileStore files;
   private final Map<Long, List<OrphanSegment>> byKey;
   private final FileSpanHeaderScanner scan;
-  private final Set<String> used = new TreeSet<>();
 
   OrphanFileDataReader(
-      ClusterAdminClient admin,
+      ClusterRequestSender admin,
       ClusterFileStore files,
       List<OrphanSegment> all,
       FileSpanHeaderScanner scan) {
@@ -44,9 +43,32 @@ final class OrphanFileDataReader {
     byKey = all.stream().collect(Collectors.groupingBy(OrphanSegment::key));
   }
 
-  /// The ids of the orphan segments from which a span was read.
-  Set<String> used() {
-    return used;
+  /// Returns up to `limit` readable locations with the checksums of a span, each with different
+  /// content.
+  ///
+  /// @throws ClusterException if there is none
+  List<SpanLocation> distinctCopies(FileSpan span, int limit) throws IOException {
+    var byContent = new LinkedHashMap<ByteBuffer, SpanLocation>();
+    var failure =
+        new ClusterException(
+            ClusterException.Code.NOT_FOUND,
+            "its data was not found in any segment; if it was deleted after the backup, delete it permanently");
+    for (var location : scan.locationsOf(span)) {
+      try {
+        byContent.putIfAbsent(
+            ByteBuffer.wrap(EtagCalculator.digest().digest(read(span, List.of(location)))),
+            location);
+      } catch (ClusterException e) {
+        failure = e;
+      }
+      if (byContent.size() == limit) {
+        break;
+      }
+    }
+    if (byContent.isEmpty()) {
+      throw failure;
+    }
+    return List.copyOf(byContent.values());
   }
 
   /// Concatenates the verified data of these files or parts.
@@ -94,7 +116,8 @@ final class OrphanFileDataReader {
     return read(span, locations);
   }
 
-  private byte[] read(FileSpan span, List<SpanLocation> locations) throws IOException {
+  /// Reads a span from the first location that has its checksums.
+  byte[] read(FileSpan span, List<SpanLocation> locations) throws IOException {
     var reason = "no datanode has that data";
     for (var place : locations) {
       var bytes = new byte[span.lengthBytes()];
@@ -108,9 +131,7 @@ final class OrphanFileDataReader {
         reason = String.valueOf(e.getMessage());
         continue;
       }
-      if (!place.orphan().id().isEmpty()) {
-        used.add(place.orphan().id());
-      }
+
       return bytes;
     }
     throw new ClusterException(

@@ -2,10 +2,10 @@ package io.lumeo.cluster.files;
 
 import static java.util.Objects.requireNonNull;
 
-import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.ClusterRequestSender;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest.ReplicaReport;
 import io.lumeo.cluster.protocol.ExtentMapEntry;
@@ -25,15 +25,16 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 
 /// Finds file data unknown to restored masters: past the recorded ends of segments, and in orphan
 /// extents. Not thread-safe.
 final class OrphanSegmentFinder {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final int PAGE = 1000;
+  private static final int MAX_ID_DISTANCE = 100_000;
 
   /// A possible segment.
   ///
@@ -41,31 +42,40 @@ final class OrphanSegmentFinder {
   /// @param key the [ReplicaLabel#key] of its volume
   /// @param segment the masters know no span past its end
   /// @param sizeBytes the end of the written data
-  record OrphanSegment(String id, long key, FileSegment segment, int sizeBytes) {}
+  record OrphanSegment(String id, long key, FileSegment segment, int sizeBytes) {
+    /// Whether its label shows that it is a segment. Equal data does not: a volume may hold a copy
+    /// of a file. A segment's id is a command index, usually just below its generation.
+    boolean hasSegmentLabel() {
+      long generation = segment.slot().generation();
+      return segment.stripe() != null
+          || LongStream.range(0, Math.min(generation, MAX_ID_DISTANCE))
+              .anyMatch(back -> ReplicaLabel.key(FileSegment.volume(generation - back)) == key);
+    }
+  }
 
   private record LabeledReplica(
       ReplicaLocation replica, ReplicaReport report, ReplicaLabel label) {}
 
-  private final ClusterAdminClient admin;
+  private final ClusterRequestSender admin;
   private final ClusterStatus status;
 
   /// By [ReplicaLabel#group].
   private final Map<String, List<LabeledReplica>> replicasByGroup = new HashMap<>();
 
-  private OrphanSegmentFinder(ClusterAdminClient admin) throws IOException {
+  private OrphanSegmentFinder(ClusterRequestSender admin) throws IOException {
     this.admin = admin;
     status = admin.call(new ClusterAdminRequest.GetStatus(false));
   }
 
   /// Reports unreadable candidates in `problems`.
   static List<OrphanSegment> find(
-      ClusterAdminClient admin, MasterRestoreReport report, List<String> problems)
+      ClusterRequestSender admin, MasterRestoreReport report, List<String> problems)
       throws IOException {
     return new OrphanSegmentFinder(admin).of(report, problems);
   }
 
   /// Fetches the masters' record of a segment.
-  static Optional<FileSegment> findKnown(ClusterAdminClient admin, long id) throws IOException {
+  static Optional<FileSegment> findKnown(ClusterRequestSender admin, long id) throws IOException {
     try {
       // A held or sealed segment is never assigned to a writer, so this has no side effect.
       return Optional.of(admin.call(new ClusterFileRequest.BeginAppend(id)));
@@ -100,8 +110,7 @@ final class OrphanSegmentFinder {
           group.isEmpty() ? List.<FileSegment>of() : candidateLayouts(found, group);
       if (candidateLayouts.isEmpty() && mayBeSegment(found)) {
         problems.add(
-            ("cannot read %s; start the datanodes that hold it; if it is erasure-coded,"
-                    + " also set a directory rule with the same erasure coding scheme")
+            "cannot read %s; start the datanodes that hold it, or discard it"
                 .formatted(found.id()));
       }
       for (var segment : candidateLayouts) {
@@ -137,7 +146,7 @@ final class OrphanSegmentFinder {
   }
 
   private List<FileSegment> candidateLayouts(
-      MasterRestoreReport.OrphanGroup found, List<LabeledReplica> group) throws IOException {
+      MasterRestoreReport.OrphanGroup found, List<LabeledReplica> group) {
     return switch (found.kind()) {
       case NEW_VOLUME ->
           mayBeSegment(found)
@@ -148,27 +157,25 @@ final class OrphanSegmentFinder {
     };
   }
 
-  /// Fragments do not record their scheme, so this tries each rule's scheme that matches their
-  /// number and sizes. Only the last encoding attempt can have completed.
-  private List<FileSegment> stripes(List<LabeledReplica> group) throws IOException {
+  /// Fragments do not record their scheme, so this tries each number of data fragments that matches
+  /// their sizes. Decoding does not depend on the number of parity fragments. Only the last
+  /// encoding attempt can have completed.
+  private List<FileSegment> stripes(List<LabeledReplica> group) {
     long first = group.stream().mapToLong(OrphanSegmentFinder::firstPid).max().orElseThrow();
     var last = group.stream().filter(it -> firstPid(it) == first).toList();
     int blocks = (int) (last.getFirst().label().sizeBytes() / status.geometry().blockBytes());
-    return admin.call(new ClusterFileRequest.ListRules()).rules().stream()
-        .map(rule -> rule.redundancy().erasureCoding())
-        .filter(Objects::nonNull)
-        .map(erasureCoding ->
+    int count = 1 + last.stream().mapToInt(it -> it.label().slot()).max().orElseThrow();
+    return IntStream.rangeClosed(1, count)
+        .mapToObj(data ->
             new Stripe(
-                erasureCoding.data(),
+                data,
                 blocks,
-                IntStream.range(0, erasureCoding.data() + erasureCoding.parity())
+                IntStream.range(0, Math.max(count, data + 1))
                     .mapToObj(number -> newest(number, last))
                     .toList(),
                 null))
         .filter(stripe -> last.stream().allMatch(it -> fits(it, stripe)))
-        .filter(stripe -> !stripe.fragments().getLast().current().isEmpty())
         .filter(stripe -> present(stripe) >= stripe.data())
-        .distinct()
         .map(stripe ->
             new FileSegment(0, 0, RedundancyPolicy.DEFAULT, stripe.fragments().getFirst(), stripe))
         .toList();

@@ -110,22 +110,29 @@ final class SegmentCompactor {
         chunks.stream()
             .map(chunk -> reader.read(chunk).thenApply(copy.asSlice(chunk.position())::copyFrom))
             .toList();
-    // A minimum that was lowered in an emergency must not apply to data that is already safe.
-    var policy = chunks.getFirst().segment().redundancy();
-    var writer = writers.apply(policy.withCounts(ReplicaCounts.of(policy.replicas())));
-    writer.avoid(span.segment());
+    var segment = chunks.getFirst().segment();
     var moved =
         FileClientContext.all(reads)
-            .thenCompose(_ -> readHeader(span, chunks.getFirst().segment()))
-            .thenCompose(header ->
-                writer.store(
-                    copy,
-                    span.checksums(),
-                    FileSegmentWriter.CommitOrder.UNORDERED,
-                    header.orElse(null),
-                    _ -> completedFuture(List.of()),
-                    to -> new ClusterFileChange.MoveSpan(span.segment(), span.offset(), to)));
-    return FileClientContext.recover(moved.thenApply(_ -> Ack.OK), cause -> skip(span, cause));
+            .thenCompose(_ -> readHeader(span, segment))
+            .thenCompose(header -> relocate(span, segment.redundancy(), copy, header.orElse(null)));
+    return FileClientContext.recover(moved, cause -> skip(span, cause));
+  }
+
+  /// Writes the data of a span to another segment, and points all its references there.
+  CompletableFuture<Ack> relocate(
+      FileSpan span, RedundancyPolicy policy, MemorySegment data, @Nullable FileSpanHeader header) {
+    // A minimum that was lowered in an emergency must not apply to data that is already safe.
+    var writer = writers.apply(policy.withCounts(ReplicaCounts.of(policy.replicas())));
+    writer.avoid(span.segment());
+    return writer
+        .store(
+            data,
+            span.checksums(),
+            FileSegmentWriter.CommitOrder.UNORDERED,
+            header,
+            _ -> completedFuture(List.of()),
+            to -> new ClusterFileChange.MoveSpan(span.segment(), span.offset(), to))
+        .thenApply(_ -> Ack.OK);
   }
 
   /// A span keeps its named header, unless that would immediately make the next segment sparse.

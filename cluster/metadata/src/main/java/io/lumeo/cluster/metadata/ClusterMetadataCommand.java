@@ -286,6 +286,9 @@ public sealed interface ClusterMetadataCommand {
 
   record DiscardOrphans(String orphanId) implements BackupCommand {}
 
+  /// Ends the pause of expiry that a restore began. Since protocol 1.3.
+  record ResumeExpiry() implements BackupCommand {}
+
   /// Several commands in one log entry, each applied independently and with its own result.
   record Batch(List<ClusterMetadataCommand> commands) implements ClusterMetadataCommand {}
 }

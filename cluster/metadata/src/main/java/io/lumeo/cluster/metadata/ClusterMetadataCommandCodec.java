@@ -58,6 +58,7 @@ public final class ClusterMetadataCommandCodec {
       case ClusterMetadataCommand.BeginOpen c -> c.mayUseReserve();
       case ClusterMetadataCommand.ExpireDueVersions c -> c.unlinks();
       case ClusterMetadataCommand.ReleaseUnlinked _ -> true;
+      case ClusterMetadataCommand.ResumeExpiry _ -> true;
       case ClusterMetadataCommand.ChangeFiles c -> c.isolatesBuckets() || inherits(c.change());
       default -> false;
     };
@@ -193,7 +194,7 @@ public final class ClusterMetadataCommandCodec {
           new ClusterMetadataCommand.ChangeVolumes(
               in.text(), ProtocolRecordCodec.readChange(in), in.instant());
       case 2 -> new ClusterMetadataCommand.ScanSpace();
-      case 70, 71, 72, 73, 74, 75 -> BackupLogEntryCodec.read(kind, in);
+      case 47, 70, 71, 72, 73, 74, 75 -> BackupLogEntryCodec.read(kind, in);
       case 3 -> new ClusterMetadataCommand.SetProfile(in.constant(SpaceAccountingProfile.values()));
       case 4 ->
           new ClusterMetadataCommand.ReportDatanode(

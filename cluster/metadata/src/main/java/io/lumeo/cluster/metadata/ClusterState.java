@@ -711,7 +711,9 @@ public final class ClusterState {
                 List.copyOf(backups.missingFiles),
                 new OrphanExtentHandler(tables).list(),
                 staleDatanodes,
-                tables.files.suspendedKeys()));
+                tables.files.suspendedKeys(),
+                files().lostSegments(),
+                backups.isExpiryPaused));
   }
 
   private ClusterMetadataRowMapper mapper() {

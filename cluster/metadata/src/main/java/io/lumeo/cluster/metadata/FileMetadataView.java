@@ -196,7 +196,31 @@ public final class FileMetadataView {
         .count();
   }
 
+  /// Whether the last restore found that the datanodes no longer have a segment.
+  public boolean isLost(long segment) {
+    return tables.backups.lostSegments.contains(segment);
+  }
+
+  /// Whether the last restore recorded any [lost][#isLost] segment. Release 0.2.0 recorded none.
+  public boolean hasRecordedLosses() {
+    return !tables.backups.lostSegments.isEmpty();
+  }
+
+  /// Returns the [lost][#isLost] segments that still have spans.
+  public List<Long> lostSegments() {
+    return tables.backups.lostSegments.stream()
+        .map(files.segments::get)
+        .filter(row -> row != null && row.spanCount > 0)
+        .map(row -> row.id)
+        .toList();
+  }
+
   // Garbage collection
+
+  /// Whether a restore has paused all deletion by age.
+  public boolean isExpiryPaused() {
+    return tables.backups.isExpiryPaused;
+  }
 
   /// Whether there are no segments, versions or uploads.
   public boolean isEmpty() {
@@ -249,7 +273,7 @@ public final class FileMetadataView {
         tables.leases.containsKey(row.volume()) || !volume(row).active.isEmpty(),
         row.spanCount == 0 && !tables.backups.isHeld(row),
         row.isSparse(tables.geometry),
-        row.isFull(tables.geometry) || tables.backups.isHeld(row),
+        row.isFull(tables.geometry) || isLost(row.id) || tables.backups.isHeld(row),
         row.writtenAt);
   }
 

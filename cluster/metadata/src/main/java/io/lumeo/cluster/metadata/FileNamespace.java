@@ -13,11 +13,13 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /// Queries the paths, versions, spans and upload parts, each call at one point between two
 /// commands.
@@ -71,7 +73,8 @@ public final class FileNamespace {
         reader
             .latest(path)
             .map(row ->
-                new LocatedVersion(row.view(true), locate(reader, row.id(), row.sizeBytes(), 0))));
+                new LocatedVersion(
+                    row.view(true), spansFrom(reader, row.id(), 0).orElseGet(() -> endOf(row)))));
   }
 
   public Optional<FileVersion> version(long id) {
@@ -82,15 +85,12 @@ public final class FileNamespace {
     return read(reader -> new FileQueryExecutor(reader, query).page());
   }
 
-  /// Returns a page of a version's spans, from the one that contains a position. A removed version
-  /// has them until they are released.
+  /// Returns a page of the spans of a version or upload part, from the one that contains a
+  /// position. A removed version has them until they are released.
   public Optional<Spans> locate(long version, long position) {
     return read(reader ->
-        reader
-            .version(version)
-            .map(FileVersionRow::sizeBytes)
-            .or(() -> reader.unlinked(version).map(FileNamespaceReader.UnlinkedVersion::sizeBytes))
-            .map(size -> locate(reader, version, size, position)));
+        spansFrom(reader, version, position)
+            .or(() -> reader.version(version).map(FileNamespace::endOf)));
   }
 
   /// Returns a page of the spans of a segment that end after an offset.
@@ -164,23 +164,41 @@ public final class FileNamespace {
     });
   }
 
+  /// Returns those of the paths of which a version has data in these segments.
+  public List<String> pathsWithDataIn(Set<Long> segments, List<String> paths) {
+    return segments.isEmpty()
+        ? List.of()
+        : read(reader ->
+            paths.stream()
+                .filter(path ->
+                    Stream.concat(reader.current(path).stream(), reader.history(path))
+                        .anyMatch(row -> hasDataIn(reader, row.id(), segments)))
+                .toList());
+  }
+
   /// See [KeyValueStore#isNearlyFull].
   public boolean isNearlyFull() {
     return store.isNearlyFull();
   }
 
-  /// Returns the first files that have data in these segments. It may visit every file.
+  /// Returns the first paths of which a version has data in these segments. It may visit every
+  /// version.
   List<String> pathsIn(Set<Long> segments, int limit) {
     return segments.isEmpty()
         ? List.of()
         : read(reader ->
             reader
-                .allCurrent()
-                .filter(row ->
-                    !Collections.disjoint(segments, bytesBySegment(reader, row.id()).keySet()))
+                .versionPaths(0)
+                .filter(version -> hasDataIn(reader, version.getKey(), segments))
+                .map(Map.Entry::getValue)
+                .distinct()
                 .limit(limit)
-                .map(FileVersionRow::path)
+                .sorted()
                 .toList());
+  }
+
+  private static boolean hasDataIn(FileNamespaceReader reader, long version, Set<Long> segments) {
+    return !Collections.disjoint(segments, bytesBySegment(reader, version).keySet());
   }
 
   private <T> T read(Function<FileNamespaceReader, T> query) {
@@ -193,12 +211,18 @@ public final class FileNamespace {
     }
   }
 
-  private static Spans locate(
-      FileNamespaceReader reader, long version, long sizeBytes, long position) {
-    var page = reader.spansFrom(version, position).limit(PAGE_SPANS).toList();
-    return new Spans(
-        page.isEmpty() ? sizeBytes : page.getFirst().position(),
-        page.stream().map(each -> reader.span(each.ref().id())).toList());
+  private static Optional<Spans> spansFrom(FileNamespaceReader reader, long owner, long position) {
+    var page = reader.spansFrom(owner, position).limit(PAGE_SPANS).toList();
+    return page.stream()
+        .findFirst()
+        .map(first ->
+            new Spans(
+                first.position(),
+                page.stream().map(each -> reader.span(each.ref().id())).toList()));
+  }
+
+  private static Spans endOf(FileVersionRow row) {
+    return new Spans(row.sizeBytes(), List.of());
   }
 
   private static SortedMap<Long, Long> bytesBySegment(FileNamespaceReader reader, long version) {

@@ -105,6 +105,7 @@ public final class MasterRestoreReconciler {
     mergeRevocations();
     removeDiskCounters();
     tables.files.suspendKeys(); // keys may have been revoked since the backup
+    tables.backups.isExpiryPaused = true;
     registerDatanodes();
     abortErasureCoding();
     locateExtents();
@@ -338,6 +339,7 @@ public final class MasterRestoreReconciler {
             .filter(segment -> isLost(requireNonNull(tables.volumes.get(segment.volume()))))
             .map(segment -> segment.id)
             .collect(Collectors.toSet());
+    tables.backups.lostSegments.addAll(gone);
     tables.backups.missingFiles.addAll(files.pathsIn(gone, MasterRestoreReport.MAX_MISSING_FILES));
   }
 

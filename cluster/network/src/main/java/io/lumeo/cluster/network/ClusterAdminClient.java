@@ -3,6 +3,7 @@ package io.lumeo.cluster.network;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.ClusterRequestSender;
 import io.lumeo.cluster.protocol.MasterClient;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -20,7 +21,7 @@ import java.util.function.Supplier;
 /// and the file `masters`, with one address a line.
 ///
 /// Thread-safe.
-public final class ClusterAdminClient implements AutoCloseable {
+public final class ClusterAdminClient implements ClusterRequestSender, AutoCloseable {
   private static final String MASTERS = "masters";
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration TIMEOUT = Duration.ofSeconds(15);
@@ -95,6 +96,7 @@ public final class ClusterAdminClient implements AutoCloseable {
   /// @throws ClusterException the leader's error; after `UNREACHABLE` or `NOT_LEADER` the outcome
   ///   of a change is unknown
   /// @throws InterruptedIOException if the thread is interrupted
+  @Override
   public <R extends Record> R call(ClusterRequest<R> request) throws IOException {
     return call(request, ATTEMPT_TIMEOUT, TIMEOUT);
   }
@@ -111,6 +113,7 @@ public final class ClusterAdminClient implements AutoCloseable {
   /// Sends a request to one node, without retries.
   ///
   /// @throws IOException if the request fails or times out, or the thread is interrupted
+  @Override
   public <R extends Record> R call(String address, ClusterRequest<R> request, Duration timeout)
       throws IOException {
     return await(() -> network.call(address, request, timeout));

@@ -104,6 +104,7 @@ record AuditLoggingService(
           audited("", Map.of("without", without));
       case ClusterAdminRequest.Adopt it -> audited(it.orphanId(), Map.of("name", it.name()));
       case ClusterAdminRequest.Discard(var found) -> audited(found, Map.of());
+      case ClusterAdminRequest.ResumeExpiry _ -> audited("", Map.of());
       case ClusterAdminRequest.Backup _,
           ClusterAdminRequest.ExplainSpace _,
           ClusterAdminRequest.GetChunk _,

@@ -206,6 +206,9 @@ public sealed interface ClusterAdminRequest<R extends Record> extends ClusterReq
   /// Deletes a group of orphan extents, or all replicas on a datanode that missed the restore.
   record Discard(String orphanId) implements BackupRequest<Ack> {}
 
+  /// Ends the pause of expiry that a restore began. Requires protocol 1.3.
+  record ResumeExpiry() implements BackupRequest<Ack> {}
+
   /// Asks any master which leader it follows. Requires protocol 1.2.
   record GetLeader() implements ClusterAdminRequest<LeaderReply> {}
 

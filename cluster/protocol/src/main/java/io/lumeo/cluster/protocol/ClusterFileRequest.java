@@ -80,6 +80,8 @@ public sealed interface ClusterFileRequest<R extends Record> extends ClusterRequ
   /// Lists a page of a version's spans, starting with the one that contains `position`. A leader
   /// that knows the version replies without confirming its leadership, so the locations may be
   /// stale.
+  ///
+  /// @param version since protocol 1.3, also the id of an upload part
   record LocateSpans(long version, long position) implements ClusterFileRequest<SpanPage> {}
 
   /// A page of spans and their segments.

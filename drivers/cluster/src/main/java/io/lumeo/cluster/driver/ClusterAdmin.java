@@ -445,6 +445,14 @@ public final class ClusterAdmin {
     return restore(List.of());
   }
 
+  /// Ends the pause of expiry after a restore, and returns the updated report.
+  ///
+  /// @throws StorageSystemException if the leader is unreachable or rejects the request
+  public MasterRestoreReport resumeExpiry() throws StorageSystemException {
+    masters.call("resume expiry", new ClusterAdminRequest.ResumeExpiry());
+    return restore(List.of());
+  }
+
   private static List<String> names(@Nullable Object json) {
     return json instanceof List<?> names ? names.stream().map(String::valueOf).toList() : List.of();
   }

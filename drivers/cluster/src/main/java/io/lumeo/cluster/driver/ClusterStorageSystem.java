@@ -9,6 +9,7 @@ import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.ReclaimableSnapshotSpace;
@@ -115,6 +116,14 @@ final class ClusterStorageSystem implements StorageSystem {
   @Override
   public boolean isInventoryCheap() {
     return isCheap;
+  }
+
+  /// Also true without a leader, because only the leader reports the pause.
+  @Override
+  public boolean isExpiryPaused() throws StorageSystemException {
+    var status = masters.status();
+    return status.stale()
+        || status.problems().stream().anyMatch(it -> it.code() == ProblemCode.EXPIRY_PAUSED);
   }
 
   private ClusterScan scan() throws StorageSystemException {

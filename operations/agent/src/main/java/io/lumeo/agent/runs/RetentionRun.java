@@ -10,6 +10,7 @@ import io.lumeo.policies.RetentionCandidate;
 import io.lumeo.policies.RetentionPlan;
 import io.lumeo.policies.RetentionPlanner;
 import io.lumeo.policies.SnapshotTags;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
@@ -128,9 +129,15 @@ public final class RetentionRun {
 
   /// Scans the host and deletes expired snapshots, oldest first.
   ///
-  /// @throws StorageSystemException if the host cannot be scanned
+  /// @throws StorageSystemException if the host cannot be scanned, or its expiry is paused
   /// @throws IOException if a deletion cannot be recorded; no further snapshots are deleted
   public JobRunReport run(ResolvedPolicy policy) throws StorageSystemException, IOException {
+    if (context.system().isExpiryPaused()) {
+      throw new StorageSystemException.Refused(
+          "cannot prune snapshots on %s: expiry is paused after a restore, or the cluster has no leader"
+              .formatted(context.name()),
+          RemedyAction.SHOW_CLUSTER.of().withInstruction("see '{command}'"));
+    }
     try (var _ = MigrationLocks.forManualRun(context, policy)) {
       return runAfter(new JobRunReport(), policy);
     }
@@ -140,6 +147,9 @@ public final class RetentionRun {
   /// Its snapshots count in a dry run too, so that it shows what the real run would delete.
   JobRunReport runAfter(JobRunReport created, ResolvedPolicy policy)
       throws StorageSystemException, IOException {
+    if (context.system().isExpiryPaused()) {
+      return new JobRunReport();
+    }
     var now = context.now();
     var inventory = context.system().basicInventory();
     var snapshots = new ArrayList<>(VolumeSelection.snapshots(inventory, context.inspected()));

@@ -119,6 +119,9 @@ public final class SnapshotScheduler {
     var now = context.now();
     var isIdle =
         TrashPurger.expired(seen, now).isEmpty() && trash.purgeableEarly(seen, now).isEmpty();
+    if (!isIdle && context.system().isExpiryPaused()) {
+      return;
+    }
     var inventory = isIdle ? seen : context.system().basicInventory();
     reportUnpurged(trash.run(inventory, now), inventory, policies);
   }

@@ -339,6 +339,27 @@ class SnapshotSchedulerTest {
   }
 
   @Test
+  void nothingExpiresWhileTheSystemHasPausedExpiry() throws Exception {
+    system.apply(
+        system.plan(new Change.Trash(mail, Duration.ofMinutes(1))), ProgressMonitor.none());
+    var paused =
+        new ForwardingStorageSystem(system) {
+          @Override
+          public boolean isExpiryPaused() {
+            return true;
+          }
+        };
+
+    runNightly(protection(AgentFixture.host(paused, host().commands())), nightly(), 6);
+
+    assertThat(names()).hasSize(5);
+    assertThat(fixture.results("trash.purge")).isEmpty();
+    protection().round(nightly());
+    assertThat(names()).hasSize(3);
+    assertThat(system.contents().volume(mail)).isEmpty();
+  }
+
+  @Test
   void restoredSnapshotSurvivesEarlyPurge() throws Exception {
     var uuids = new ArrayList<String>();
     for (var name : List.of("expired", "wanted")) {

@@ -212,12 +212,39 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
     }
   }
 
+  /// Ends the pause of expiry after a restore, after confirmation.
+  ///
+  /// @throws StorageSystemException if the cluster is unreachable or was not restored
+  /// @throws IOException if the caller declines or the audit log cannot be written
+  public MasterRestoreReport resumeExpiry() throws StorageSystemException, IOException {
+    var report = restore(List.of());
+    if (!Boolean.TRUE.equals(report.expiryPaused())) {
+      return report;
+    }
+    cluster
+        .context()
+        .confirm(
+            "expired files, versions, snapshots and volumes will be permanently deleted, unless you have repeated the changes that protected them after the backup");
+    return cluster.change(
+        "cluster.resume-expiry",
+        "cluster",
+        "resume expiry",
+        () -> cluster.administration().resumeExpiry());
+  }
+
   /// Deletes orphan extents, after confirmation.
   ///
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
   public MasterRestoreReport discard(String found) throws StorageSystemException, IOException {
-    cluster.context().confirm(describeLoss(restore(List.of()), found));
+    var report = restore(List.of());
+    cluster
+        .context()
+        .confirm(
+            describeLoss(report, found)
+                + (report.lostSegments().isEmpty()
+                    ? ""
+                    : "; it may hold the data of missing files that have not been relinked"));
     return discard(cluster, found);
   }
 

@@ -180,6 +180,9 @@ final class FileGarbageCollector {
   }
 
   private CompletableFuture<Ack> expire() {
+    if (files().isExpiryPaused()) {
+      return ClusterFutures.done();
+    }
     var done = new CompletableFuture<Ack>();
     expireAfter(FileNamespace.ExpiryPage.START, done);
     return done.thenCompose(_ -> abortIdleUploads());

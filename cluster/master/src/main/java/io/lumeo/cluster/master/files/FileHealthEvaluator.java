@@ -71,6 +71,9 @@ final class FileHealthEvaluator {
 
   private SegmentHealth evaluateSegment(FileSegment segment) {
     var stripe = segment.stripe();
+    if (files.isLost(segment.id())) {
+      return new SegmentHealth(State.UNAVAILABLE, stripe != null, List.of());
+    }
     if (stripe == null) {
       long up = upReplicas(segment.slot());
       return new SegmentHealth(state(up, 1, segment.redundancy().replicas()), false, List.of());

@@ -65,6 +65,8 @@ public final class BackupRequestHandler {
       case ClusterAdminRequest.Restore _ -> orphanTracker.report();
       case ClusterAdminRequest.Adopt adopt -> orphanTracker.adopt(adopt);
       case ClusterAdminRequest.Discard(var orphanId) -> orphanTracker.discard(orphanId);
+      case ClusterAdminRequest.ResumeExpiry _ ->
+          term.commit(new ClusterMetadataCommand.ResumeExpiry());
     };
   }
 

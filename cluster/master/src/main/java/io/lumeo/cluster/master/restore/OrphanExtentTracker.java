@@ -23,6 +23,7 @@ import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -64,10 +65,24 @@ public final class OrphanExtentTracker {
         .thenCompose(_ ->
             state
                 .restoreReport(List.copyOf(staleDatanodes.keySet()))
-                .map(CompletableFuture::completedFuture)
+                .map(this::withoutResolvedFiles)
                 .orElseGet(() ->
                     ClusterException.failure(
                         Code.NOT_FOUND, "these masters were not restored from a backup")));
+  }
+
+  /// Omits the missing files that have since been relinked or permanently deleted.
+  private CompletableFuture<MasterRestoreReport> withoutResolvedFiles(MasterRestoreReport report) {
+    if (!state.files().hasRecordedLosses()) {
+      return CompletableFuture.completedFuture(report);
+    }
+    var namespace = state.namespace();
+    return term.bindToTerm(
+        term.loop()
+            .runBlocking(() ->
+                report.withMissingFiles(
+                    namespace.pathsWithDataIn(
+                        Set.copyOf(report.lostSegments()), report.missingFiles()))));
   }
 
   CompletableFuture<Ack> adopt(ClusterAdminRequest.Adopt request) {
@@ -119,6 +134,13 @@ public final class OrphanExtentTracker {
     }
     if (state.files().heldSegmentCount() > 0) {
       problems.add(ClusterProblemFactory.segmentsHeld(state.files().heldSegmentCount()));
+    }
+    int lostSegments = state.files().lostSegments().size();
+    if (lostSegments > 0) {
+      problems.add(ClusterProblemFactory.fileDataMissing(lostSegments));
+    }
+    if (state.files().isExpiryPaused()) {
+      problems.add(ClusterProblemFactory.expiryPaused());
     }
     return problems.stream();
   }

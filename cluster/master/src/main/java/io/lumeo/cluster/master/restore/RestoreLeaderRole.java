@@ -171,7 +171,9 @@ public final class RestoreLeaderRole implements LeaderRole {
             List.of(),
             List.of(),
             List.of(),
-            List.of()));
+            List.of(),
+            List.of(),
+            true));
   }
 
   /// Any unreported replica may be the only one with the latest generation.

@@ -29,11 +29,13 @@ public final class BackupLogEntryCodec {
               .optionalText(c.baseSnapshot())
               .instant(c.at());
       case ClusterMetadataCommand.DiscardOrphans c -> out.number(75).text(c.orphanId());
+      case ClusterMetadataCommand.ResumeExpiry _ -> out.number(47);
     }
   }
 
   public static ClusterMetadataCommand read(int kind, BinaryDecoder in) {
     return switch (kind) {
+      case 47 -> new ClusterMetadataCommand.ResumeExpiry();
       case 70 -> new ClusterMetadataCommand.FreezeExtents(in.text());
       case 71 -> new ClusterMetadataCommand.ThawExtents(in.text());
       case 72 -> new ClusterMetadataCommand.LoadState(in.integer(), in.text(), in.flag());

@@ -29,6 +29,7 @@ import java.util.BitSet;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -102,6 +103,7 @@ public final class MasterStateSnapshotCodec {
       writeRows(tables.staleLineages, this::writeLineage);
       BackupLogEntryCodec.write(out, tables);
       out.number(tables.backups.loadAttempt);
+      out.flag(tables.backups.isExpiryPaused).numbers(List.copyOf(tables.backups.lostSegments));
       frames.write(stream, out.drain());
     }
 
@@ -209,6 +211,10 @@ public final class MasterStateSnapshotCodec {
       readRows(() -> tables.staleLineages.add(readLineage()));
       BackupLogEntryCodec.read(in, tables);
       tables.backups.loadAttempt = tables.isMigrated ? 0 : in.number();
+      if (format > FORMAT_WITHOUT_HOLDERS) {
+        tables.backups.isExpiryPaused = in.flag();
+        tables.backups.lostSegments.addAll(in.numbers());
+      }
       tables.extents.all().forEach(extent -> tables.accounting.account(extent, 1));
       FileTablesCodec.read(tables.files, stream, tables.isMigrated);
       tables.accounting.stripes.refresh();

@@ -63,7 +63,7 @@ public final class FileChangeHandler {
     this.maintenance = new FileMaintenanceHandler(tables, loop, writer);
     this.files = tables.files;
     this.segments = new FileSegmentChangeHandler(tables, at);
-    this.locks = new ObjectLockPolicy(files, at);
+    this.locks = new ObjectLockPolicy(files, at, tables.backups.isExpiryPaused);
     this.limitBytes = tables.limits.fileBytes();
 
     this.id = tables.nextCommandIndex();

@@ -55,12 +55,12 @@ public record FileNamespaceReader(KeyValueReader store) {
   }
 
   /// The current versions, by path.
-  public Stream<FileVersionRow> allCurrent() {
+  Stream<FileVersionRow> allCurrent() {
     return rows(FileTable.CURRENT.key(), FileTable.CURRENT.end());
   }
 
   /// The noncurrent versions and delete markers of a path, the newest first.
-  Stream<FileVersionRow> history(String path) {
+  public Stream<FileVersionRow> history(String path) {
     return historyBelow(path, Long.MAX_VALUE);
   }
 

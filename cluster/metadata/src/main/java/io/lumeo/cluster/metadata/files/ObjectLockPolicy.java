@@ -16,8 +16,10 @@ import org.jspecify.annotations.Nullable;
 final class ObjectLockPolicy {
   private final FileMetadataTables files;
   private final Instant now;
+  private final boolean isExpiryPaused;
 
-  ObjectLockPolicy(FileMetadataTables files, Instant now) {
+  ObjectLockPolicy(FileMetadataTables files, Instant now, boolean isExpiryPaused) {
+    this.isExpiryPaused = isExpiryPaused;
     this.files = files;
     this.now = now;
   }
@@ -88,12 +90,14 @@ final class ObjectLockPolicy {
     var metadata = row.metadata();
     return S3ObjectMetadata.hasLegalHold(metadata)
         ? Optional.of("it is under a legal hold")
-        : bindingRetention(metadata, bypassGovernance).map(ObjectLockPolicy::describe);
+        : bindingRetention(metadata, bypassGovernance).map(this::describe);
   }
 
+  /// No retention ends while expiry is paused: it may have been extended after the backup.
   private Optional<ObjectRetention> bindingRetention(
       SortedMap<String, String> metadata, boolean bypassGovernance) {
-    return activeRetention(metadata)
+    return S3ObjectMetadata.retention(metadata)
+        .filter(it -> isExpiryPaused || it.isActive(now))
         .filter(it -> !bypassGovernance || it.mode() != ObjectRetention.Mode.GOVERNANCE);
   }
 
@@ -105,9 +109,12 @@ final class ObjectLockPolicy {
     return S3PropertyKeys.OBJECT_LOCK + ClusterFilePaths.bucket(path);
   }
 
-  private static String describe(ObjectRetention retention) {
-    return "Object Lock retains it in %s mode until %s"
-        .formatted(retention.mode(), retention.until());
+  private String describe(ObjectRetention retention) {
+    return "Object Lock retains it in %s mode until %s%s"
+        .formatted(
+            retention.mode(),
+            retention.until(),
+            isExpiryPaused ? ", and while expiry is paused after a restore" : "");
   }
 
   private static ClusterException refused(String action, FileVersionRow row, String reason) {

@@ -34,6 +34,7 @@ public final class BackupCommandHandler {
       case ClusterMetadataCommand.AdoptOrphans adoption ->
           new OrphanExtentHandler(tables).adopt(adoption);
       case ClusterMetadataCommand.DiscardOrphans(var group) -> backups.discard(group);
+      case ClusterMetadataCommand.ResumeExpiry _ -> backups.isExpiryPaused = false;
     }
   }
 

@@ -140,6 +140,7 @@ public final class ClusterMetadataCommandDispatcher {
 
   private ClusterMetadataCommandResult changeFiles(ClusterMetadataCommand.ChangeFiles command)
       throws ClusterException {
+    tables.backups.checkExpiry(command);
     var writer = fileWriter(command.isolatesBuckets());
     long id = FileChangeHandler.commit(tables, command, loop, writer);
     var reader = new FileNamespaceReader(tables.files.store);
@@ -151,6 +152,7 @@ public final class ClusterMetadataCommandDispatcher {
 
   private ClusterMetadataCommandResult maintainFiles(
       ClusterMetadataCommand.FileMaintenanceCommand command) throws ClusterException {
+    tables.backups.checkExpiry(command);
     var writer =
         fileWriter(command instanceof ClusterMetadataCommand.ExpireDueVersions c && c.unlinks());
     new FileMaintenanceHandler(tables, loop, writer).apply(command);

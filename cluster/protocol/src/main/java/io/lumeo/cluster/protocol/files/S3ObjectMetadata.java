@@ -2,6 +2,9 @@ package io.lumeo.cluster.protocol.files;
 
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -24,7 +27,26 @@ public final class S3ObjectMetadata {
   /// The prefix of a tag's entry, followed by the tag's key.
   public static final String TAG = "x-amz-tag-";
 
+  /// The part sizes of a multipart object, run-length encoded: `3*5242880,1*1024`.
+  public static final String PART_SIZES = "x-amz-mp-parts";
+
   private S3ObjectMetadata() {}
+
+  /// Returns the [#PART_SIZES] in bytes; empty if they are absent or invalid, as clients other than
+  /// S3 can store any metadata.
+  public static Optional<List<Long>> partSizes(FileVersion file) {
+    var bytes = new ArrayList<Long>();
+    for (var run : file.metadata().getOrDefault(PART_SIZES, "").split(",", -1)) {
+      if (!run.matches("\\d{1,5}\\*\\d{1,13}") || bytes.size() > MultipartUpload.MAX_PARTS) {
+        return Optional.empty();
+      }
+      var sides = run.split("\\*", 2);
+      bytes.addAll(Collections.nCopies(Integer.parseInt(sides[0]), Long.valueOf(sides[1])));
+    }
+    return bytes.stream().mapToLong(Long::longValue).sum() == file.sizeBytes()
+        ? Optional.of(bytes)
+        : Optional.empty();
+  }
 
   /// Returns the retention, even if it has ended.
   public static Optional<ObjectRetention> retention(Map<String, String> metadata) {

@@ -191,6 +191,15 @@ public final class ClusterProblemFactory {
         ProblemCode.SEGMENTS_HELD, Map.of("count", count), RemedyAction.RECOVER_FILES.of());
   }
 
+  public static Problem fileDataMissing(long segments) {
+    return problem(
+        ProblemCode.FILE_DATA_MISSING, Map.of("count", segments), RemedyAction.RECOVER_FILES.of());
+  }
+
+  public static Problem expiryPaused() {
+    return problem(ProblemCode.EXPIRY_PAUSED, Map.of(), RemedyAction.RESUME_EXPIRY.of());
+  }
+
   public static Problem backupRunning() {
     return problem(ProblemCode.BACKUP_RUNNING, Map.of());
   }

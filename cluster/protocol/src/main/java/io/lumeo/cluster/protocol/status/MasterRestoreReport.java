@@ -11,10 +11,14 @@ import org.jspecify.annotations.Nullable;
 /// @param waitReasons the reasons why the restore is waiting, each with advice
 /// @param reportedDatanodes the datanodes that have reported their replicas
 /// @param volumes the volumes whose state on the datanodes differs from the backup
-/// @param missingFiles the first 1,000 files whose data is no longer where the backup expects it
+/// @param missingFiles the first 1,000 paths with a version whose data is no longer where the
+///   backup expects it
 /// @param orphans extents that belong to no volume; kept until adopted or discarded
 /// @param staleDatanodes datanodes that missed the restore and are excluded with their replicas
 /// @param suspendedKeys the ids of restored S3 access keys that are not yet confirmed or revoked
+/// @param lostSegments the segments that no datanode has, but files still refer to; since protocol
+///   1.3
+/// @param expiryPaused whether nothing is deleted by age; null before protocol 1.3
 public record MasterRestoreReport(
     @Nullable Instant finishedAt,
     List<String> waitReasons,
@@ -23,7 +27,9 @@ public record MasterRestoreReport(
     List<String> missingFiles,
     List<OrphanGroup> orphans,
     List<String> staleDatanodes,
-    List<String> suspendedKeys) {
+    List<String> suspendedKeys,
+    List<Long> lostSegments,
+    @Nullable Boolean expiryPaused) {
   /// The maximum length of `missingFiles`.
   public static final int MAX_MISSING_FILES = 1000;
 
@@ -31,6 +37,21 @@ public record MasterRestoreReport(
   /// untouched until it is discarded, which loses only those files.
   public List<String> heldSegments() {
     return volumes.stream().map(ChangedVolume::name).filter(FileSegment::isHidden).toList();
+  }
+
+  /// Returns this report with other missing files.
+  public MasterRestoreReport withMissingFiles(List<String> paths) {
+    return new MasterRestoreReport(
+        finishedAt,
+        waitReasons,
+        reportedDatanodes,
+        volumes,
+        paths,
+        orphans,
+        staleDatanodes,
+        suspendedKeys,
+        lostSegments,
+        expiryPaused);
   }
 
   /// A volume, snapshot or [FileSegment] volume that has changed since the backup.

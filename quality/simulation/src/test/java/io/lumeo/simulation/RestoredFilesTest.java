@@ -1,0 +1,360 @@
+package io.lumeo.simulation;
+
+import static io.lumeo.simulation.FileRestoreFixture.SPAN;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.cluster.files.ClusterFileRecovery;
+import io.lumeo.cluster.files.EtagCalculator;
+import io.lumeo.cluster.files.RecoveredFile;
+import io.lumeo.cluster.files.RecoveredFile.State;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.ReplicaLabel;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.cluster.protocol.files.LifecycleConfig;
+import io.lumeo.cluster.protocol.files.LifecycleRule;
+import io.lumeo.cluster.protocol.files.MultipartUpload;
+import io.lumeo.cluster.protocol.files.ObjectLockConfig;
+import io.lumeo.cluster.protocol.files.ObjectRetention;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
+import io.lumeo.cluster.protocol.files.S3ObjectMetadata;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.testing.SeededTest;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.zip.CRC32C;
+
+/// A restore returns all files that the backup had and the disks still hold, names the others, and
+/// lets nothing expire.
+class RestoredFilesTest {
+  @SeededTest(seeds = 8, nightly = 100)
+  void everyVersionOfTheBackupIsReadableOrNamedAsLost(Random random) throws IOException {
+    new History(random).run();
+  }
+
+  @SeededTest(seeds = 1, nightly = 10)
+  void otherDataWithTheSameChecksumIsNeverLinked(Random random) throws IOException {
+    var it = new FileRestoreFixture(random);
+    var bytes = withConstantChecksum(random);
+    var deleted = it.put("deleted", withConstantChecksum(random));
+    it.put("other", withConstantChecksum(random));
+    var kept = it.put("kept", bytes);
+    var backup = it.cluster.backUp("b", false);
+    it.files.purge(deleted.id());
+    it.move(kept);
+    it.restore(backup);
+
+    var result = it.recover(false);
+
+    assertThat(it.read(kept)).isEqualTo(bytes);
+    assertThat(lostVersions(result)).containsExactly(deleted.id());
+    assertThat(it.report().missingFiles()).containsExactly("deleted");
+    assertThat(problems(it)).contains(ProblemCode.FILE_DATA_MISSING);
+  }
+
+  @SeededTest(seeds = 1, nightly = 10)
+  void aVolumeWithTheSameDataIsNotTakenForASegment(Random random) throws IOException {
+    var it = new FileRestoreFixture(random);
+    var bytes = new byte[SPAN + 1];
+    Arrays.fill(bytes, (byte) 1);
+    var file = it.put("image", bytes);
+    var backup = it.cluster.backUp("b", false);
+    it.cluster.start("gateway-1");
+    it.cluster.create("copy", 1, SimulatedCluster.thin(3));
+    var volume = it.cluster.attach("gateway-1", "copy");
+    it.cluster.write(volume, 0, SPAN, 1);
+    it.cluster.await(volume.detach());
+    it.move(file);
+    it.restore(backup);
+
+    assertThat(it.recover(false).segments())
+        .isNotEmpty()
+        .doesNotContain(ReplicaLabel.group(ReplicaLabel.key("copy"), 0));
+  }
+
+  @SeededTest(seeds = 1, nightly = 10)
+  void nothingExpiresUntilAnAdministratorConfirms(Random random) throws IOException {
+    var it = new FileRestoreFixture(random);
+    var brief = Duration.ofSeconds(20);
+    it.files.setRule(new DirectoryStorageRule("", Duration.ZERO, brief, RedundancyPolicy.DEFAULT));
+    it.files.setRule(new DirectoryStorageRule("locked/", brief, brief, RedundancyPolicy.DEFAULT));
+    it.files.apply(
+        new ClusterFileChange.ConfigureObjectLock("locked", new ObjectLockConfig(null, 0, 0)));
+    var locked = it.put("locked/a", new byte[1]);
+    var current = it.put("locked/a", new byte[2]);
+    it.files.apply(retain(locked, brief));
+    it.put("trash", new byte[3]);
+    it.files.delete("trash", FilePrecondition.NONE);
+    var all = new LifecycleRule.Filter("", new TreeMap<>(), null, null, false);
+    var rule =
+        new LifecycleRule(
+            "r",
+            true,
+            all,
+            0,
+            it.put("logs/a", new byte[4]).modifiedAt().plus(brief),
+            false,
+            0,
+            0,
+            0);
+    it.files.apply(
+        new ClusterFileChange.ConfigureLifecycle("logs", new LifecycleConfig(List.of(rule))));
+    var versions = it.versions();
+    it.restore(it.cluster.backUp("b", false));
+    it.cluster.run(brief.multipliedBy(2));
+    it.cluster.restart(it.cluster.leader());
+
+    it.files.collect((_, _) -> {});
+    for (var change :
+        List.of(
+            new ClusterFileChange.ExpireObject("logs/a"),
+            new ClusterFileChange.ExpireVersions(""),
+            new ClusterFileChange.AbortUpload(it.files.beginUpload("parts", Map.of()).id(), true),
+            new ClusterFileChange.Purge(locked.id()),
+            new ClusterFileChange.SetRetention(locked.id(), null, false))) {
+      ClusterScenario.assertRefused(
+          () -> it.cluster.await(it.client.change(change)), Code.REFUSED, "expiry is paused");
+    }
+    assertThat(it.versions()).isEqualTo(versions);
+    assertThat(problems(it)).contains(ProblemCode.EXPIRY_PAUSED);
+
+    it.files.apply(retain(locked, Duration.ofDays(1)));
+    it.call(new ClusterAdminRequest.ResumeExpiry());
+    it.cluster.restart(it.cluster.leader());
+
+    it.cluster.runUntil("the others expire", () -> it.cluster.state().files().versionCount() == 2);
+    assertThat(it.versions()).map(FileVersion::id).containsExactly(current.id(), locked.id());
+    assertThat(problems(it)).doesNotContain(ProblemCode.EXPIRY_PAUSED);
+  }
+
+  private static ClusterFileChange.SetRetention retain(FileVersion file, Duration time) {
+    return new ClusterFileChange.SetRetention(
+        file.id(),
+        new ObjectRetention(ObjectRetention.Mode.COMPLIANCE, file.modifiedAt().plus(time)),
+        false);
+  }
+
+  private static List<ProblemCode> problems(FileRestoreFixture it) throws IOException {
+    return it.call(new ClusterAdminRequest.GetStatus(false)).problems().stream()
+        .map(Problem::code)
+        .toList();
+  }
+
+  private static List<Long> lostVersions(ClusterFileRecovery.Result result) {
+    return result.files().stream()
+        .filter(file -> file.state() == State.LOST && file.version() != 0)
+        .map(RecoveredFile::version)
+        .toList();
+  }
+
+  /// All data that ends with its own CRC has the same CRC.
+  private static byte[] withConstantChecksum(Random random) {
+    var bytes = ByteBuffer.allocate(Long.BYTES).putLong(random.nextLong()).array();
+    var crc = new CRC32C();
+    crc.update(bytes);
+    return ByteBuffer.allocate(12)
+        .order(ByteOrder.LITTLE_ENDIAN)
+        .put(bytes)
+        .putInt((int) crc.getValue())
+        .array();
+  }
+
+  /// Random changes before and after a backup, and then a restore.
+  private static final class History {
+    private static final List<String> BUCKETS = List.of("plain/", "locked/", "coded/");
+
+    private final Random random;
+    private final FileRestoreFixture it;
+    private final Map<String, byte[]> contentByEtag = new HashMap<>();
+
+    History(Random random) throws IOException {
+      this.random = random;
+      it = new FileRestoreFixture(random);
+      var coding = new RedundancyPolicy.ErasureCoding(random.nextInt(2, 4), 1, Duration.ZERO, 0);
+      it.files.setRule(
+          new DirectoryStorageRule(
+              "coded/", Duration.ofDays(1), Duration.ofDays(1), new RedundancyPolicy(3, coding)));
+      it.files.enableVersioning("locked");
+      it.files.apply(
+          new ClusterFileChange.ConfigureObjectLock(
+              "locked", new ObjectLockConfig(ObjectRetention.Mode.COMPLIANCE, 1, 0)));
+    }
+
+    void run() throws IOException {
+      it.put("locked/first", content(size()));
+      long upload = it.files.beginUpload("plain/unfinished", Map.of()).id();
+      var partBytes = content(size());
+      var part = it.files.putPart(upload, 1, new ByteArrayInputStream(partBytes), () -> "");
+      for (int step = 0; step < 16; step++) {
+        if (random.nextInt(3) == 0) {
+          change();
+        } else {
+          create();
+        }
+      }
+      if (random.nextBoolean()) {
+        it.files.removeRule("coded/");
+      }
+      var backedUp = it.versions();
+      var moving = it.client.rewrite(pick(it.segments(anyFile())).id());
+      it.cluster.run(Duration.ofMillis(random.nextInt(30)));
+      var backup = it.cluster.backUp("b", false);
+      it.cluster.await(moving);
+      boolean uploads = random.nextBoolean();
+      for (int step = 0; step < 20; step++) {
+        if (uploads && random.nextInt(3) == 0) {
+          create();
+        } else {
+          change();
+        }
+      }
+      it.settle();
+      var surviving = it.versions().stream().map(FileVersion::id).toList();
+
+      for (int restores = random.nextInt(1, 3); restores > 0; restores--) {
+        it.restore(backup);
+        var result = recover(backedUp, surviving);
+        assertThat(uploads || !lostVersions(result).isEmpty() || it.versions().equals(backedUp))
+            .as("moved data creates no new files: %s", result)
+            .isTrue();
+        discard(result);
+        for (var file : backedUp) {
+          if (!file.deleteMarker() && !lostVersions(result).contains(file.id())) {
+            assertThat(it.read(file)).as("%s", file).isEqualTo(contentByEtag.get(file.etag()));
+          }
+        }
+        assertThat(
+                it.read(
+                    it.files.completeUpload(
+                        upload, List.of(part), Map.of(), FilePrecondition.NONE)))
+            .isEqualTo(partBytes);
+      }
+    }
+
+    private ClusterFileRecovery.Result recover(List<FileVersion> backedUp, List<Long> surviving)
+        throws IOException {
+      var planned = it.recover(true);
+      assertThat(it.versions()).isEqualTo(backedUp);
+      var result = it.recover(false);
+      var versions = it.versions();
+      assertThat(versions).containsAll(backedUp);
+      assertThat(lostVersions(result))
+          .as("%s", result)
+          .doesNotContainAnyElementsOf(surviving)
+          .isEqualTo(lostVersions(planned))
+          .isEqualTo(lostVersions(it.recover(false)));
+      assertThat(it.versions()).as("after a second run").isEqualTo(versions);
+      var lost = backedUp.stream().filter(file -> lostVersions(result).contains(file.id()));
+      assertThat(Set.copyOf(it.report().missingFiles()))
+          .isEqualTo(lost.map(FileVersion::path).collect(Collectors.toSet()));
+      return result;
+    }
+
+    private void discard(ClusterFileRecovery.Result result) throws IOException {
+      for (long id : lostVersions(result)) {
+        it.files.purge(id);
+      }
+      for (var segment : result.segments()) {
+        it.call(new ClusterAdminRequest.Discard(segment));
+      }
+      it.settle();
+      assertThat(problems(it)).as("%s", it.report()).containsExactly(ProblemCode.EXPIRY_PAUSED);
+    }
+
+    private void create() throws IOException {
+      var path = pick(BUCKETS) + random.nextInt(3);
+      switch (random.nextInt(5)) {
+        case 0 -> it.files.copy(anyFile().id(), path, null, FilePrecondition.NONE);
+        case 1, 2 -> putParts(path);
+        default -> it.put(path, content(size()));
+      }
+    }
+
+    private void change() throws IOException {
+      var file = anyFile();
+      switch (random.nextInt(8)) {
+        case 0 -> it.files.delete(file.path(), FilePrecondition.NONE);
+        case 1 -> {
+          if (!file.path().startsWith("locked/")) {
+            it.files.purge(file.id());
+          }
+        }
+        case 2 -> {
+          it.cluster.await(it.client.release());
+          it.call(new ClusterFileRequest.SealForEncoding());
+          it.settle();
+        }
+        case 3 -> it.files.collect((_, _) -> {});
+        default -> it.cluster.await(it.client.rewrite(pick(it.segments(file)).id()));
+      }
+    }
+
+    /// Equal parts have no record of their sizes, as if the metadata had been replaced.
+    private void putParts(String path) throws IOException {
+      long upload = it.files.beginUpload(path, Map.of()).id();
+      int equalBytes = random.nextBoolean() ? size() : 0;
+      var parts = new ArrayList<MultipartUpload.Part>();
+      var whole = new ByteArrayOutputStream();
+      var sizes = new StringJoiner(",");
+      for (int left = random.nextInt(1, 4); left > 0; left--) {
+        var bytes = content(equalBytes == 0 ? size() : equalBytes);
+        parts.add(
+            it.files.putPart(upload, parts.size() + 1, new ByteArrayInputStream(bytes), () -> ""));
+        whole.writeBytes(bytes);
+        sizes.add("1*" + bytes.length);
+      }
+      var metadata =
+          equalBytes == 0
+              ? Map.of(S3ObjectMetadata.PART_SIZES, sizes.toString())
+              : Map.<String, String>of();
+      contentByEtag.put(
+          it.files.completeUpload(upload, parts, metadata, FilePrecondition.NONE).etag(),
+          whole.toByteArray());
+    }
+
+    private int size() {
+      return pick(
+          List.of(
+              random.nextInt(1, 100),
+              random.nextInt(1, SPAN / 4),
+              random.nextInt(1, 2 * SPAN),
+              SPAN * random.nextInt(1, 3)));
+    }
+
+    private byte[] content(int sizeBytes) throws IOException {
+      var bytes = new byte[sizeBytes];
+      if (random.nextInt(6) > 0) {
+        random.nextBytes(bytes);
+      }
+      contentByEtag.put(EtagCalculator.of(new ByteArrayInputStream(bytes)), bytes);
+      return bytes;
+    }
+
+    private FileVersion anyFile() throws IOException {
+      return pick(it.versions().stream().filter(file -> !file.deleteMarker()).toList());
+    }
+
+    private <T> T pick(List<T> items) {
+      return items.get(random.nextInt(items.size()));
+    }
+  }
+}
