@@ -72,6 +72,30 @@ class RestoredFilesTest {
   }
 
   @SeededTest(seeds = 1, nightly = 10)
+  void theHeaderOfARejectedUploadDoesNotHideTheSpanThatOverwroteItsData(Random random)
+      throws IOException {
+    var it = new FileRestoreFixture(random);
+    var bytes = new byte[SPAN + 1];
+    random.nextBytes(bytes);
+    var file = it.put("moved", bytes);
+    var backup = it.cluster.backUp("b", false);
+    it.settle();
+    it.put("later", new byte[1]);
+    var body = new ByteArrayInputStream(new byte[SPAN / 2]);
+    ClusterScenario.assertRefused(
+        () -> it.files.put("later", body, 0, Map.of(), new FilePrecondition.Absent()),
+        Code.STALE,
+        "exists");
+    it.settle();
+    it.move(file);
+    it.restore(backup);
+
+    it.recover(false);
+
+    assertThat(it.read(file)).isEqualTo(bytes);
+  }
+
+  @SeededTest(seeds = 1, nightly = 10)
   void aVolumeWithTheSameDataIsNotTakenForASegment(Random random) throws IOException {
     var it = new FileRestoreFixture(random);
     var bytes = new byte[SPAN + 1];
@@ -227,7 +251,8 @@ class RestoredFilesTest {
           change();
         }
       }
-      it.settle();
+      it.cluster.await(it.client.release());
+      it.cluster.run(Duration.ofMillis(random.nextInt(20_000)));
       var surviving = it.versions().stream().map(FileVersion::id).toList();
 
       for (int restores = random.nextInt(1, 3); restores > 0; restores--) {
