@@ -341,7 +341,10 @@ class SnapshotSchedulerTest {
   @Test
   void nothingExpiresWhileTheSystemHasPausedExpiry() throws Exception {
     system.apply(
-        system.plan(new Change.Trash(mail, Duration.ofMinutes(1))), ProgressMonitor.none());
+        system.plan(new Change.CreateSnapshot(mail, "old", null, false, true, new TreeSet<>())),
+        ProgressMonitor.none());
+    var old = system.contents().volume("vg0/old").orElseThrow().uuid();
+    system.apply(system.plan(new Change.Trash(old, Duration.ofMinutes(1))), ProgressMonitor.none());
     var paused =
         new ForwardingStorageSystem(system) {
           @Override
@@ -356,7 +359,7 @@ class SnapshotSchedulerTest {
     assertThat(fixture.results("trash.purge")).isEmpty();
     protection().round(nightly());
     assertThat(names()).hasSize(3);
-    assertThat(system.contents().volume(mail)).isEmpty();
+    assertThat(system.contents().volume(old)).isEmpty();
   }
 
   @Test
