@@ -95,6 +95,7 @@ class HostConfirmationTest {
     known.addAll(List.of("backup unlock", "policy adopt")); // covered by BackupOwnershipIT
     known.addAll(List.of("policy add", "policy set")); // they ask before backups can expire
     known.add("migration cancel"); // covered by MigrationCommandsTest
+    known.add("client gc"); // needs a cluster: covered by S3WebTrafficIT
     known.add("access-key revoke"); // needs a cluster: covered by S3ClientsIT
     known.add("cluster remove"); // needs a cluster: covered by ClusterCommandsTest
     known.add("cluster revoke"); // likewise

@@ -5,6 +5,7 @@ import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.common.binary.BinaryDecoder;
 import io.lumeo.common.binary.BinaryEncoder;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -21,17 +22,26 @@ final class FileListingCodec {
     if (next != null) {
       out.json(next);
     }
-    return out.flag(page.stale()).drain();
+    out.flag(page.stale());
+    var trash =
+        page.files().stream().filter(it -> it.trashed() != null).map(FileVersion::id).toList();
+    // Since protocol 1.3. Older peers stop reading before it.
+    return (trash.isEmpty() ? out : out.numbers(trash)).drain();
   }
 
   /// @throws IllegalArgumentException if the bytes are malformed
   static FileListingPage decode(byte[] bytes) {
     var in = new BinaryDecoder(bytes);
+    var files = in.list(() -> readVersion(in));
+    var directories = in.texts();
+    var next = in.flag() ? in.json(FileListingQuery.class) : null;
+    boolean stale = in.flag();
+    var trash = in.isAtEnd() ? Set.<Long>of() : Set.copyOf(in.numbers());
     return new FileListingPage(
-        in.list(() -> readVersion(in)),
-        in.texts(),
-        in.flag() ? in.json(FileListingQuery.class) : null,
-        in.flag());
+        files.stream().map(it -> trash.contains(it.id()) ? it.inTrash() : it).toList(),
+        directories,
+        next,
+        stale);
   }
 
   private static void write(BinaryEncoder out, FileVersion file) {

@@ -255,7 +255,8 @@ public record ClusterFileService(SelectedCluster cluster) {
         "file.delete",
         "empty the trash",
         (changes, bar) ->
-            RecursiveFileOperation.ofTrash(changes.files(), bar).purge(cluster.context()));
+            RecursiveFileOperation.ofTrash(changes.files(), bar)
+                .purge(cluster.context(), "trashed file"));
   }
 
   /// Frees the space of deleted files now.

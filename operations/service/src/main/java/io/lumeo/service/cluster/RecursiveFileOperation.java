@@ -60,9 +60,11 @@ final class RecursiveFileOperation {
     this.progress = progress;
   }
 
-  /// Selects the whole trash, but no version that a rule or bucket keeps.
+  /// Selects the whole trash, but no version that a rule or bucket keeps. Delete markers are left
+  /// to expire, so that no older version reappears.
   static RecursiveFileOperation ofTrash(VersionedFileStore files, ProgressMonitor progress) {
-    return new RecursiveFileOperation(files, "", progress, FileVersion::trashed);
+    return new RecursiveFileOperation(
+        files, "", progress, it -> it.trashed() != null && !it.deleteMarker());
   }
 
   /// Always requires confirmation.
@@ -87,12 +89,17 @@ final class RecursiveFileOperation {
   /// Always requires confirmation. Deletes the oldest version of a path first, so that none becomes
   /// the latest.
   ConfirmedFileChange purge(ServiceContext context) throws IOException {
+    return purge(context, "version");
+  }
+
+  /// @param noun what the messages call a selected version
+  ConfirmedFileChange purge(ServiceContext context, String noun) throws IOException {
     var count = count(Scope.VERSIONS);
-    context.confirm(describe(count, "version") + " will be permanently deleted");
+    context.confirm(describe(count, noun) + " will be permanently deleted");
     return change(
         Scope.VERSIONS,
         count,
-        () -> "deleted " + changed("version") + " permanently",
+        () -> "deleted " + changed(noun) + " permanently",
         versions -> {
           for (var version : versions.reversed()) {
             files.purge(version.id());

@@ -115,16 +115,19 @@ class S3WebTrafficIT {
   @Test
   void aRefusedUploadNamesTheRemedy() throws IOException {
     var upload =
-        "for n in range(%d): s3.put_object(Bucket='web', Key=str(n), Body=os.urandom(1 << 20))";
-    assertThat(sdk(upload.formatted(64)).stderr())
-        .contains("the cluster is full", "gc --empty-trash");
-    sdk("s3.delete_objects(Bucket='web', Delete={'Objects': [{'Key': str(n)} for n in range(64) if n % 8]})")
-        .expectSuccess();
+        "for n in range(%d): s3.put_object(Bucket='web', Key=os.urandom(8).hex(), Body=os.urandom(1 << 20))";
+    // The leader refuses uploads a moment before the datanode reports that it is full.
     await()
         .atMost(TestTimeouts.HANG)
-        .untilAsserted(() ->
-            assertThat(cluster.lumeo("cluster status").stdout())
-                .contains("MiB in the trash", "gc --empty-trash"));
+        .untilAsserted(() -> {
+          assertThat(sdk(upload.formatted(64)).stderr())
+              .contains("the cluster is full", "gc --empty-trash");
+          assertThat(cluster.lumeo("cluster status").stdout()).contains("refuses uploads");
+        });
+    sdk("s3.delete_objects(Bucket='web', Delete={'Objects': [{'Key': it['Key']} for it in s3.list_objects(Bucket='web')['Contents'][4:]]})")
+        .expectSuccess();
+    assertThat(cluster.lumeo("cluster status").stdout())
+        .contains("MiB in the trash", "gc --empty-trash");
 
     assertThat(cluster.lumeo("client gc --empty-trash").expectExit(2).stderr()).contains("--yes");
     cluster.lumeo("client gc --empty-trash --yes").expectSuccess();

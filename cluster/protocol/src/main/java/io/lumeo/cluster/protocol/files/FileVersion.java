@@ -13,8 +13,7 @@ import org.jspecify.annotations.Nullable;
 ///   hyphen and the part count, as in S3. Empty for a delete marker
 /// @param latest whether the path has no later version or delete marker
 /// @param trashed true if it was deleted, or marks a deletion, while no versions were kept;
-///   otherwise null, and always in a listing. S3 does not show it even if versioning is enabled
-///   later
+///   otherwise null. S3 does not show it even if versioning is enabled later
 public record FileVersion(
     long id,
     String path,
@@ -42,6 +41,12 @@ public record FileVersion(
       boolean deleteMarker,
       boolean latest) {
     this(id, path, sizeBytes, modifiedAt, etag, metadata, deleteMarker, latest, null);
+  }
+
+  /// Returns a copy that is [#trashed].
+  public FileVersion inTrash() {
+    return new FileVersion(
+        id, path, sizeBytes, modifiedAt, etag, metadata, deleteMarker, latest, true);
   }
 
   public static ClusterException notFound(long id) {
