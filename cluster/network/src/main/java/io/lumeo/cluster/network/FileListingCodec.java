@@ -5,7 +5,6 @@ import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.common.binary.BinaryDecoder;
 import io.lumeo.common.binary.BinaryEncoder;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -23,10 +22,11 @@ final class FileListingCodec {
       out.json(next);
     }
     out.flag(page.stale());
-    var trash =
-        page.files().stream().filter(it -> it.trashed() != null).map(FileVersion::id).toList();
     // Since protocol 1.3. Older peers stop reading before it.
-    return (trash.isEmpty() ? out : out.numbers(trash)).drain();
+    if (page.files().stream().anyMatch(it -> it.trashed() != null)) {
+      page.files().forEach(it -> out.optionalFlag(it.trashed()));
+    }
+    return out.drain();
   }
 
   /// @throws IllegalArgumentException if the bytes are malformed
@@ -36,9 +36,8 @@ final class FileListingCodec {
     var directories = in.texts();
     var next = in.flag() ? in.json(FileListingQuery.class) : null;
     boolean stale = in.flag();
-    var trash = in.isAtEnd() ? Set.<Long>of() : Set.copyOf(in.numbers());
     return new FileListingPage(
-        files.stream().map(it -> trash.contains(it.id()) ? it.inTrash() : it).toList(),
+        in.isAtEnd() ? files : files.stream().map(it -> it.withTrashed(in.optionalFlag())).toList(),
         directories,
         next,
         stale);

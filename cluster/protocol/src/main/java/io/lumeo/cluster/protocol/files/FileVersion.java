@@ -43,10 +43,9 @@ public record FileVersion(
     this(id, path, sizeBytes, modifiedAt, etag, metadata, deleteMarker, latest, null);
   }
 
-  /// Returns a copy that is [#trashed].
-  public FileVersion inTrash() {
+  public FileVersion withTrashed(@Nullable Boolean trashed) {
     return new FileVersion(
-        id, path, sizeBytes, modifiedAt, etag, metadata, deleteMarker, latest, true);
+        id, path, sizeBytes, modifiedAt, etag, metadata, deleteMarker, latest, trashed);
   }
 
   public static ClusterException notFound(long id) {
