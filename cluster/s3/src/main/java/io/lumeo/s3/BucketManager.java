@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FileListingQuery.Scope;
 import io.lumeo.cluster.protocol.files.LifecycleConfig;
@@ -153,6 +154,7 @@ public final class BucketManager {
     if (kept.isEmpty()) {
       throw noSuchBucket();
     }
+    requireNoHiddenVersions(bucket);
     abortUploads(bucket);
     configureCors(bucket, null);
     files.endVersioning(bucket);
@@ -180,6 +182,9 @@ public final class BucketManager {
     var old = keepsVersions(bucket) ? versioning(stored) : BucketVersioning.OFF;
     if (enabled ? old.isEnabled() : old.isSuspended()) {
       return;
+    }
+    if (enabled) {
+      requireNoRuleHidesVersioning(bucket);
     }
     var changed = old.withTransition(files.enableVersioning(bucket), enabled);
     try {
@@ -264,8 +269,11 @@ public final class BucketManager {
   }
 
   private boolean hasFiles(String bucket) throws IOException {
-    var scope = keepsVersions(bucket) ? Scope.VERSIONS : Scope.CURRENT;
-    for (var query = new FileListingQuery(scope, bucket + "/", "", "", 0, 1).excludingTrash();
+    return hasFiles(bucket + "/", keepsVersions(bucket) ? Scope.VERSIONS : Scope.CURRENT);
+  }
+
+  private boolean hasFiles(String prefix, Scope scope) throws IOException {
+    for (var query = new FileListingQuery(scope, prefix, "", "", 0, 1).excludingTrash();
         query != null; ) {
       var page = files.list(query);
       if (!page.files().isEmpty()) {
@@ -278,5 +286,30 @@ public final class BucketManager {
 
   static S3Exception noSuchBucket() {
     return Code.NO_SUCH_BUCKET.exception("the bucket does not exist");
+  }
+
+  /// The next owner of the name could read the versions that a subdirectory's rule has kept.
+  private void requireNoHiddenVersions(String bucket) throws IOException {
+    for (var rule : rulesInside(bucket)) {
+      if (rule.keepVersions().isPositive() && hasFiles(rule.prefix(), Scope.VERSIONS)) {
+        throw Code.BUCKET_NOT_EMPTY.exception(
+            "the directory rule for /%s keeps old versions; enable versioning to list and delete them"
+                .formatted(rule.prefix()));
+      }
+    }
+  }
+
+  private void requireNoRuleHidesVersioning(String bucket) throws IOException {
+    for (var rule : rulesInside(bucket)) {
+      if (rule.mayHideVersioning()) {
+        throw Code.INVALID_REQUEST.exception(
+            "the directory rule for /%s, from an earlier release, would keep no versions; the cluster's administrator must remove it and set it again"
+                .formatted(rule.prefix()));
+      }
+    }
+  }
+
+  private List<DirectoryStorageRule> rulesInside(String bucket) throws IOException {
+    return files.rules().stream().filter(it -> it.prefix().startsWith(bucket + "/")).toList();
   }
 }

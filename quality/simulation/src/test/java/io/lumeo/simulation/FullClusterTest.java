@@ -9,10 +9,12 @@ import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.FileSpan;
 import io.lumeo.testing.SeededTest;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import org.junit.jupiter.api.Test;
 
 /// Deleting files makes room in a full cluster, again and again.
 class FullClusterTest {
@@ -53,6 +55,24 @@ class FullClusterTest {
     for (var file : files.entrySet()) {
       var version = cluster.state().namespace().head(file.getKey()).orElseThrow();
       assertThat(cluster.await(clients.read(GATEWAY, version))).isEqualTo(file.getValue());
+    }
+  }
+
+  @Test
+  void anErasureCodedSegmentIsCompactedOnlyIfItsReplicatedCopyIsSmaller() throws ClusterException {
+    var it = new ErasureCodingFixture(new Random(1), 6, 4, 2);
+    var ids = new ArrayList<Long>();
+    for (int i = 0; i < 8; i++) {
+      ids.add(it.upload(ErasureCodingFixture.GEOMETRY.blockBytes()));
+    }
+    it.seal();
+    it.awaitStable();
+
+    for (int deleted = 1; deleted < 8; deleted++) {
+      it.change(new ClusterFileChange.Purge(ids.get(deleted)));
+      it.cluster.call(new ClusterFileRequest.Collect());
+      assertThat(it.cluster.state().files().segmentsWithGarbage(Long.MAX_VALUE))
+          .hasSize(deleted > 4 ? 1 : 0);
     }
   }
 

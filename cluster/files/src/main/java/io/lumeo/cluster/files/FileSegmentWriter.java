@@ -225,7 +225,7 @@ final class FileSegmentWriter {
                   .loop()
                   .onComplete(
                       context
-                          .callMaster(new ClusterFileRequest.CountDatanodes())
+                          .callMaster(new ClusterFileRequest.GetWriteCapacity())
                           .thenCompose(it -> failIfTooFew(write, it.inService())),
                       _ -> watchDatanodes(write),
                       _ -> watchDatanodes(write));

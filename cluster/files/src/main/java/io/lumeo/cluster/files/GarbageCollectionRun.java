@@ -4,6 +4,7 @@ import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.files.ClusterFileStats;
+import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -54,7 +55,7 @@ final class GarbageCollectionRun {
               } else if (below == null) {
                 compact(Long.MAX_VALUE, 0);
               } else {
-                sweep(result::complete);
+                sweep(stats -> finish(stats, 0));
               }
             },
             failure -> retryIfFull(failure, waits, () -> compact(below, waits + 1)));
@@ -71,6 +72,26 @@ final class GarbageCollectionRun {
               compact(next, 0);
             },
             failure -> retryIfFull(failure, waits, () -> evacuate(segment, next, waits + 1)));
+  }
+
+  /// Succeeds only once uploads are accepted. A leader of protocol 1.2 cannot tell.
+  private void finish(ClusterFileStats stats, int waits) {
+    context
+        .loop()
+        .onComplete(
+            context.callMaster(new ClusterFileRequest.GetWriteCapacity()),
+            capacity -> {
+              if (capacity.full()) {
+                var problem = ClusterProblemFactory.uploadsRefused(stats);
+                var failure =
+                    new ClusterException(
+                        ClusterException.Code.NO_SPACE, problem.title(), null, problem.remedies());
+                retryIfFull(failure, waits, () -> finish(stats, waits + 1));
+              } else {
+                result.complete(stats);
+              }
+            },
+            _ -> result.complete(stats));
   }
 
   private void retryIfFull(ClusterException failure, int waits, Runnable retry) {

@@ -178,6 +178,7 @@ public final class FileMetadataView {
             row.garbageBytes(tables.geometry)
                 >= Math.max(row.liveBytes / MAX_COPIED_PER_FREED, tables.geometry.blockBytes()))
         .map(row -> row.id)
+        .filter(this::shrinksWhenCompacted)
         .sorted(Comparator.reverseOrder())
         .toList();
   }
@@ -186,6 +187,16 @@ public final class FileMetadataView {
   public long bytesToCopy(long segment) {
     var row = files.segments.get(segment);
     return row == null ? 0 : row.endBytes - row.garbageBytes(tables.geometry);
+  }
+
+  /// Whether compacting a segment frees space at once. The copy of an erasure-coded one is
+  /// replicated until it is encoded again.
+  public boolean shrinksWhenCompacted(long segment) {
+    var found = segment(segment).orElseThrow();
+    var stripe = found.stripe();
+    return stripe == null
+        || (long) found.endBytes() * stripe.fragments().size() / stripe.data()
+            > bytesToCopy(segment) * found.redundancy().replicas();
   }
 
   /// Returns the number of held segments. They may contain files uploaded after the backup from

@@ -161,10 +161,14 @@ public sealed interface ClusterFileRequest<R extends Record> extends ClusterRequ
   /// segment's end.
   record BeginAppend(long segment) implements ClusterFileRequest<FileSegment> {}
 
-  /// Asks how many datanodes accept writes. Since protocol 1.3.
-  record CountDatanodes() implements ClusterFileRequest<DatanodeCount> {}
+  /// Asks whether files can be written. Since protocol 1.3.
+  record GetWriteCapacity() implements ClusterFileRequest<WriteCapacity> {}
 
-  record DatanodeCount(int inService) {}
+  /// The reply to a [GetWriteCapacity].
+  ///
+  /// @param inService the datanodes that accept writes
+  /// @param full whether some uploads are refused for lack of space
+  record WriteCapacity(int inService, boolean full) {}
 
   /// Keeps pending uploads alive.
   record RenewPendingUploads(List<Long> pendingUploads) implements ClusterFileRequest<Ack> {}

@@ -218,11 +218,12 @@ public record ClusterFileService(SelectedCluster cluster) {
     for (var rule : rules) {
       if (rule.inherits() == null
           && !rule.prefix().isEmpty()
-          && rule.keepsLessThan(DirectoryStorageRule.inherited(rule.prefix(), rules))) {
+          && (rule.mayHideVersioning()
+              || rule.keepsLessThan(DirectoryStorageRule.inherited(rule.prefix(), rules)))) {
         cluster
             .context()
             .warn(
-                "the rule for /%s keeps fewer versions or deleted files than its parent, whose settings an earlier release copied; remove it and set it again to inherit them"
+                "the rule for /%s ignores its parent's versioning and trash settings, because an earlier release copied them; remove it and set it again to inherit them"
                     .formatted(rule.prefix()));
       }
     }
@@ -259,7 +260,7 @@ public record ClusterFileService(SelectedCluster cluster) {
                 .purge(cluster.context(), "trashed file"));
   }
 
-  /// Frees the space of deleted files now.
+  /// Frees the space of deleted files now. Fails if the cluster is still full afterwards.
   ///
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if local I/O fails

@@ -6,6 +6,9 @@ import static org.awaitility.Awaitility.await;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpHandlers;
 import com.sun.net.httpserver.HttpServer;
+import io.lumeo.cluster.files.ClusterFileStore;
+import io.lumeo.cluster.network.ClusterAdminClient;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.TmpfsTempDirFactory;
@@ -138,6 +141,28 @@ class S3WebTrafficIT {
             sdk("s3.create_bucket(Bucket='other'); s3.put_object(Bucket='other', Key='k', Body=b'x')")
                 .stderr())
         .contains("ServiceUnavailable", "1 available, but min-replicas is 2", "--min-replicas 1");
+  }
+
+  @Test
+  void aDirectoryRuleNeitherLeaksVersionsNorDropsThem() throws IOException {
+    cluster.lumeo("client rule web/kept/ --keep-versions 7d").expectSuccess();
+    assertThat(
+            sdk("s3.put_object(Bucket='web', Key='kept/k'); s3.delete_object(Bucket='web', Key='kept/k'); s3.delete_bucket(Bucket='web')")
+                .stderr())
+        .contains("BucketNotEmpty", "/web/kept/ keeps old versions");
+
+    try (var admin = ClusterAdminClient.open(cluster.nodes().credentials());
+        var files = ClusterFileStore.open(admin)) {
+      var parent = files.rule("");
+      files.setRule(
+          new DirectoryStorageRule(
+              "web/old/", parent.keepVersions(), parent.keepTrash(), parent.redundancy()));
+    }
+    assertThat(cluster.lumeo("client rules").stderr()).contains("/web/old/ ignores");
+    assertThat(
+            sdk("s3.put_bucket_versioning(Bucket='web', VersioningConfiguration={'Status': 'Enabled'})")
+                .stderr())
+        .contains("/web/old/, from an earlier release");
   }
 
   private String space() {

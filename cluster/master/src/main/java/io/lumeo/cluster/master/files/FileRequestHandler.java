@@ -101,8 +101,11 @@ public final class FileRequestHandler {
       case ClusterFileRequest.BeginAppend(var id) -> read(files -> beginAppend(files, id));
       case ClusterFileRequest.RenewPendingUploads(var pendingUploads) ->
           collector.renewUploads(pendingUploads);
-      case ClusterFileRequest.CountDatanodes _ ->
-          read(_ -> new ClusterFileRequest.DatanodeCount(term.state().nodesInService()));
+      case ClusterFileRequest.GetWriteCapacity _ ->
+          read(_ ->
+              new ClusterFileRequest.WriteCapacity(
+                  term.state().nodesInService(),
+                  FileSpacePolicy.problem(term.state()).isPresent()));
       case ClusterFileRequest.ReportDownloads report -> collector.onReport(report);
       case ClusterFileRequest.Collect _ ->
           collector.collectNow().thenCompose(_ -> read(FileMetadataView::totals));

@@ -114,7 +114,7 @@ final class FileSegmentAllocator {
       if (space.fits(
           files.segment(id).orElseThrow().redundancy(),
           claimedBytes + files.bytesToCopy(id),
-          true)) {
+          files.shrinksWhenCompacted(id))) {
         renewCompactionClaim(id);
         return completedFuture(id);
       }
@@ -123,7 +123,7 @@ final class FileSegmentAllocator {
         ? completedFuture(0L)
         : ClusterException.failure(
             Code.NO_SPACE,
-            "cannot compact segment %d: the datanodes have no space for its remaining %s, even in their reserve; permanently delete more files or a volume, or add a disk"
+            "cannot compact segment %d: the datanodes have no space for its remaining %s; permanently delete more files or a volume, or add a disk"
                 .formatted(
                     candidates.getFirst(),
                     HumanFormat.flooredBytes(files.bytesToCopy(candidates.getFirst()))));

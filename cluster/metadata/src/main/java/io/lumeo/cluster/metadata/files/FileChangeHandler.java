@@ -499,7 +499,9 @@ public final class FileChangeHandler {
     if (rule != null && rule.keepVersions().isPositive() && !reader.hasVersions(directory)) {
       writer.onHeap(() -> {
         files.setProperty(S3PropertyKeys.OBJECT_LOCK + bucket, null);
-        if (rule.inherits() == null) {
+        if (isolatesBuckets && rule.equals(versioned(directory, files.rule("")))) {
+          files.setRule(directory, null);
+        } else if (rule.inherits() == null) {
           files.rules.remove(directory, versioned(directory, files.rule("")));
         } else if (rule.keepVersions().equals(DirectoryStorageRule.FOREVER)
             && files.properties.containsKey(S3PropertyKeys.VERSIONING + bucket)) {

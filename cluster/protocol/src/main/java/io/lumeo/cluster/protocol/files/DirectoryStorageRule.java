@@ -76,6 +76,13 @@ public record DirectoryStorageRule(
     return inherits != null && inherits.contains(setting);
   }
 
+  /// Whether this is a rule of 0.2.0 inside a bucket that keeps no versions, which its author may
+  /// never have chosen.
+  public boolean mayHideVersioning() {
+    int slash = prefix.indexOf('/');
+    return inherits == null && keepVersions.isZero() && slash >= 0 && slash < prefix.length() - 1;
+  }
+
   /// The value of [#inherits] for the rule of a prefix to which this one has applied so far.
   ///
   /// @param isSet selects the settings that it gets
