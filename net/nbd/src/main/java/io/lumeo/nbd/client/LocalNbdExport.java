@@ -1,7 +1,7 @@
 package io.lumeo.nbd.client;
 
+import io.lumeo.block.linux.SocketDescriptors;
 import io.lumeo.nbd.protocol.NbdChannel;
-import io.lumeo.nbd.protocol.SocketDescriptors;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.StandardSocketOptions;

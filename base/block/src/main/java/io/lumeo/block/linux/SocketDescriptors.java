@@ -1,4 +1,4 @@
-package io.lumeo.nbd.protocol;
+package io.lumeo.block.linux;
 
 import java.nio.channels.SocketChannel;
 
