@@ -13,5 +13,6 @@ module io.lumeo.block {
       io.lumeo.cluster.erasure,
       io.lumeo.fuse,
       io.lumeo.host,
+      io.lumeo.http,
       io.lumeo.nbd;
 }

@@ -1,6 +1,7 @@
 package io.lumeo.http;
 
 import io.helidon.common.socket.SocketOptions;
+import io.lumeo.block.linux.SocketDescriptors;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -88,6 +89,10 @@ public final class HttpConnectionLimiter implements SocketOptions {
   @Override
   public void configureSocket(SocketChannel channel) {
     DEFAULTS.configureSocket(channel);
+    if (limits.unsentBytes() > 0
+        && !SocketDescriptors.limitUnsentBytes(channel, limits.unsentBytes())) {
+      LOG.log(Level.DEBUG, "cannot limit the unsent bytes of a connection");
+    }
     register(channel.socket());
   }
 

@@ -187,7 +187,7 @@ class LayersTest {
                       "block")),
               entry("accounts", Set.of("http", "state", "storage", "block")),
               entry("accounts.oidc", Set.of("http")),
-              entry("http", Set.of("block", "storage")),
+              entry("http", Set.of("block", "block.linux", "storage")),
               entry("s3", Set.of("cluster.files", "cluster.protocol", "http", "storage", "block")),
               entry(
                   "fuse",

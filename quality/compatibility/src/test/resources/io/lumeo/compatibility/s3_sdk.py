@@ -152,11 +152,6 @@ class S3(unittest.TestCase):
             responses = []
             for _ in range(40):
                 connection = stack.enter_context(contextlib.closing(connect()))
-                # Small packets and a small window keep the kernel from buffering the whole object.
-                connection.sock = socket.socket()
-                connection.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 1000)
-                connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 16384)
-                connection.sock.connect((connection.host, connection.port))
                 connection.request("GET", url.removeprefix(os.environ["HTTP"]))
                 responses.append(connection.getresponse())
                 self.assertEqual(200, responses[-1].status)
