@@ -38,10 +38,15 @@ final class FileRestoreFixture implements ClusterRequestSender {
   private final RpcTransport network;
 
   FileRestoreFixture(Random random) {
+    this(random, 1000);
+  }
+
+  FileRestoreFixture(Random random, int extentsPerDisk) {
     cluster =
         new SimulatedCluster(
             random,
-            new SimulatedCluster.Shape(GEOMETRY, 1, 4, 0, 1, 1000 * GEOMETRY.extentBytes()));
+            new SimulatedCluster.Shape(
+                GEOMETRY, 1, 4, 0, 1, extentsPerDisk * GEOMETRY.extentBytes()));
     var loop = new SimulatedEventLoop(cluster.clock, random);
     network =
         cluster.network.from("client", new PeerIdentity(PeerIdentity.Role.ADMIN, "client"), loop);
@@ -111,5 +116,14 @@ final class FileRestoreFixture implements ClusterRequestSender {
     assertThat(result.problems()).isEmpty();
     assertThat(cluster.state().invariantViolations()).isEmpty();
     return result;
+  }
+
+  /// Unlike [#recover], this accepts a result with problems.
+  ClusterFileRecovery.Result recoverInPlace() throws IOException {
+    return ClusterFileRecovery.run(
+        this,
+        files,
+        new ClusterFileRecovery.Options("lost+found/", true, false),
+        ProgressMonitor.none());
   }
 }

@@ -8,8 +8,11 @@ import io.lumeo.cluster.files.EtagCalculator;
 import io.lumeo.cluster.files.RecoveredFile;
 import io.lumeo.cluster.files.RecoveredFile.State;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
@@ -40,12 +43,15 @@ import java.util.Random;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 
 /// A restore returns all files that the backup had and the disks still hold, names the others, and
 /// lets nothing expire.
 class RestoredFilesTest {
+  private static final int MOVED_BYTES = 3333;
+
   @SeededTest(seeds = 8, nightly = 100)
   void everyVersionOfTheBackupIsReadableOrNamedAsLost(Random random) throws IOException {
     new History(random).run();
@@ -60,6 +66,7 @@ class RestoredFilesTest {
     var kept = it.put("kept", bytes);
     var backup = it.cluster.backUp("b", false);
     it.files.purge(deleted.id());
+    it.call(new ClusterFileRequest.Collect());
     it.move(kept);
     it.restore(backup);
 
@@ -116,6 +123,102 @@ class RestoredFilesTest {
   }
 
   @SeededTest(seeds = 1, nightly = 10)
+  void aFailedCopyIsNotALoss(Random random) throws IOException {
+    assertSurvivesFailureOf(
+        random,
+        request ->
+            request instanceof ClusterFileRequest.ApplyChange(_, ClusterFileChange.MoveSpan _));
+  }
+
+  @SeededTest(seeds = 1, nightly = 10)
+  void anUnavailableSourceIsNotALoss(Random random) throws IOException {
+    assertSurvivesFailureOf(
+        random,
+        request ->
+            request instanceof DatanodeRequest.Read read && read.lengthBytes() == MOVED_BYTES);
+  }
+
+  @SeededTest(seeds = 1, nightly = 10)
+  void anIncompleteScanIsNotALoss(Random random) throws IOException {
+    // Only the segment with the moved data is that long.
+    assertSurvivesFailureOf(
+        random,
+        request ->
+            request instanceof DatanodeRequest.Read read
+                && read.offset() + read.lengthBytes() > MOVED_BYTES);
+  }
+
+  @SeededTest(seeds = 1, nightly = 10)
+  void aNewerUploadThatEqualsADeletedVersionIsRecovered(Random random) throws IOException {
+    var it = new FileRestoreFixture(random);
+    var bytes = SimulatedCluster.filled(1000, 1);
+    it.put("k", bytes);
+    it.files.delete("k", FilePrecondition.NONE);
+    var backup = it.cluster.backUp("b", false);
+    it.settle();
+    it.move(it.put("k", bytes));
+    it.restore(backup);
+
+    assertThat(it.recover(false).files())
+        .map(RecoveredFile::state)
+        .containsExactlyInAnyOrder(State.RELINKED, State.RECOVERED);
+    assertThat(it.read(it.files.head("lost+found/k").orElseThrow())).isEqualTo(bytes);
+  }
+
+  @SeededTest(seeds = 1, nightly = 10)
+  void relinkingLeavesTheReserveAndNamesTheMissingSpace(Random random) throws IOException {
+    var it = new FileRestoreFixture(random, 40);
+    var bytes = new byte[30 * (int) FileRestoreFixture.GEOMETRY.extentBytes()];
+    random.nextBytes(bytes);
+    var file = it.put("large", bytes);
+    var backup = it.cluster.backUp("b", false);
+    for (var segment : it.segments(file)) {
+      it.cluster.await(it.client.rewrite(segment.id()));
+      it.files.collect((_, _) -> {});
+      it.cluster.run(Duration.ofSeconds(3));
+    }
+    it.settle();
+    it.restore(backup);
+
+    var result = it.recoverInPlace();
+    it.settle();
+
+    assertThat(lostVersions(result)).isEmpty();
+    assertThat(result.problems()).singleElement().asString().contains("MiB more", "add a disk");
+    assertThat(it.cluster.state().freeBytes(false).values()).allMatch(free -> free >= -2 * SPAN);
+
+    it.cluster.start("datanode-5");
+    it.cluster.start("datanode-6");
+    it.cluster.start("datanode-7");
+    it.settle();
+    assertThat(it.recover(false).isComplete()).isTrue();
+    assertThat(it.read(file)).isEqualTo(bytes);
+  }
+
+  @SeededTest(seeds = 1, nightly = 10)
+  void unlinkedVersionsAreNotMissing(Random random) throws IOException {
+    var it = new FileRestoreFixture(random);
+    var before = it.put("before", new byte[1]);
+    var after = it.put("after", new byte[2]);
+    it.files.purge(before.id());
+    var backup = it.cluster.backUp("b", false);
+    it.files.purge(after.id());
+    it.settle();
+    it.settle();
+    it.restore(backup);
+    assertThat(it.cluster.state().namespace().unlinked(0, Long.MAX_VALUE))
+        .containsExactly(before.id());
+    assertThat(it.report().missingFiles()).containsExactly("after");
+    assertThat(lostVersions(it.recover(false))).containsExactly(after.id());
+
+    it.files.purge(after.id());
+
+    assertThat(it.report().missingFiles()).isEmpty();
+    assertThat(it.recover(false).files()).isEmpty();
+    assertThat(problems(it)).doesNotContain(ProblemCode.FILE_DATA_MISSING);
+  }
+
+  @SeededTest(seeds = 1, nightly = 10)
   void nothingExpiresUntilAnAdministratorConfirms(Random random) throws IOException {
     var it = new FileRestoreFixture(random);
     var brief = Duration.ofSeconds(20);
@@ -168,6 +271,39 @@ class RestoredFilesTest {
     it.cluster.runUntil("the others expire", () -> it.cluster.state().files().versionCount() == 2);
     assertThat(it.versions()).map(FileVersion::id).containsExactly(current.id(), locked.id());
     assertThat(problems(it)).doesNotContain(ProblemCode.EXPIRY_PAUSED);
+  }
+
+  /// Recovers a newer upload in place while the version that it replaces cannot be relinked.
+  private static void assertSurvivesFailureOf(Random random, Predicate<ClusterRequest<?>> fails)
+      throws IOException {
+    var it = new FileRestoreFixture(random);
+    var bytes = SimulatedCluster.filled(MOVED_BYTES, 1);
+
+    var old = it.put("k", bytes);
+    var backup = it.cluster.backUp("b", false);
+    it.move(old);
+    // Another policy puts the newer upload into its own segment.
+    it.files.setRule(
+        new DirectoryStorageRule(
+            "", Duration.ofDays(1), Duration.ofDays(1), new RedundancyPolicy(2, null)));
+    var newer = it.put("k", new byte[1]);
+    it.settle();
+    it.restore(backup);
+
+    it.cluster.intercept((from, _, request, service) ->
+        fails.test(request)
+            ? ClusterException.failure(Code.FAILED, "injected")
+            : service.handle(from, request));
+    var result = it.recoverInPlace();
+    it.cluster.intercept((from, _, request, service) -> service.handle(from, request));
+
+    assertThat(result.isComplete()).as("%s", result).isFalse();
+    assertThat(result.files()).noneMatch(file -> file.state() == State.LOST);
+    assertThat(it.files.head("k").orElseThrow().etag()).isEqualTo(newer.etag());
+    assertThat(it.recoverInPlace().isComplete()).isTrue();
+    assertThat(
+            it.read(it.files.head("lost+found/earlier-%s/k".formatted(old.etag())).orElseThrow()))
+        .isEqualTo(bytes);
   }
 
   private static ClusterFileChange.SetRetention retain(FileVersion file, Duration time) {
@@ -238,6 +374,11 @@ class RestoredFilesTest {
       if (random.nextBoolean()) {
         it.files.removeRule("coded/");
       }
+      if (random.nextBoolean()) {
+        it.call(new ClusterFileRequest.Collect());
+      }
+      // Compaction also moves the data of unlinked versions, which then looks like a newer upload.
+      boolean hasUnlinked = !it.cluster.state().namespace().unlinked(0, Long.MAX_VALUE).isEmpty();
       var backedUp = it.versions();
       var moving = it.client.rewrite(pick(it.segments(anyFile())).id());
       it.cluster.run(Duration.ofMillis(random.nextInt(30)));
@@ -258,7 +399,11 @@ class RestoredFilesTest {
       for (int restores = random.nextInt(1, 3); restores > 0; restores--) {
         it.restore(backup);
         var result = recover(backedUp, surviving);
-        assertThat(uploads || !lostVersions(result).isEmpty() || it.versions().equals(backedUp))
+        assertThat(
+                uploads
+                    || hasUnlinked
+                    || !lostVersions(result).isEmpty()
+                    || it.versions().equals(backedUp))
             .as("moved data creates no new files: %s", result)
             .isTrue();
         discard(result);

@@ -538,8 +538,9 @@ public final class ClusterCommands {
     printer.document(result, () -> FileRecoveryFormatter.print(result, dryRun, printer));
     if (!result.isComplete()) {
       throw new StorageSystemException.CommandFailed(
-          "some files cannot be recovered, so the segments are kept; start all datanodes"
-              + " or permanently delete the lost versions, and retry; or delete the segments with 'lumeo cluster discard'");
+          result.problems().isEmpty()
+              ? "some files are lost, so the segments are kept; permanently delete the lost versions and retry, or delete the segments with 'lumeo cluster discard'"
+              : "the recovery is incomplete, so the segments are kept; resolve the listed problems, and retry");
     }
     if (discard && !dryRun && !result.segments().isEmpty()) {
       cluster.discardSegments(result);

@@ -13,9 +13,9 @@ final class FileRecoveryFormatter {
   private FileRecoveryFormatter() {}
 
   static void print(ClusterFileRecovery.Result result, boolean dryRun, ResultPrinter printer) {
-    if (result.files().isEmpty()) {
+    if (result.files().isEmpty() && result.problems().isEmpty()) {
       printer.line("found no files that were uploaded or moved since the backup");
-    } else {
+    } else if (!result.files().isEmpty()) {
       printer.table(
           result.files(),
           List.of(

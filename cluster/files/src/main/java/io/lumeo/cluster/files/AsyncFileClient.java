@@ -148,8 +148,10 @@ public final class AsyncFileClient {
     return reader.read(chunk);
   }
 
+  /// Writes like an upload: unlike compaction it frees nothing, so it must not use the reserve.
   CompletableFuture<Ack> relocate(FileSpan span, RedundancyPolicy policy, MemorySegment data) {
-    return compactor.relocate(span, policy, data, null);
+    return new SegmentCompactor(context, reader, it -> writer(it, false))
+        .relocate(span, policy, data, null);
   }
 
   EventLoop loop() {

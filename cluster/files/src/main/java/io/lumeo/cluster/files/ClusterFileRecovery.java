@@ -52,7 +52,8 @@ public final class ClusterFileRecovery {
   ///
   /// @param files sorted by path
   /// @param segments the entries of the restore report that are known to be file segments
-  /// @param problems errors that may have hidden files
+  /// @param problems errors that may have hidden files, or that left a file neither recovered nor
+  ///   lost
   public record Result(List<RecoveredFile> files, List<String> segments, List<String> problems) {
     /// Whether all files in the segments were recovered.
     public boolean isComplete() {
@@ -112,6 +113,7 @@ public final class ClusterFileRecovery {
   private final ClusterFileStore files;
   private final Options options;
   private final MasterRestoreReport report;
+  private final List<String> problems = new ArrayList<>();
 
   /// The outcome for each version that had data in a lost segment.
   private final Map<Long, State> relinkStates = new HashMap<>();
@@ -144,27 +146,35 @@ public final class ClusterFileRecovery {
   }
 
   private Result run(ProgressMonitor progress) throws IOException {
-    var problems = new ArrayList<String>();
+
     if (report.lostSegments().isEmpty() && !report.missingFiles().isEmpty()) {
       problems.add(
           "cannot relink moved files: an earlier release restored the masters; upgrade them, take a new metadata backup, and restore that");
     }
     var all = OrphanSegmentFinder.find(admin, report, problems);
     var scan = new FileSpanHeaderScanner(files.geometry(), files::read);
-    problems.addAll(scanAll(all, scan, progress));
-    var spans = new OrphanFileDataReader(admin, files, all, scan);
+    scanAll(all, scan, progress);
+    var lostSegments = Set.copyOf(report.lostSegments());
+    var spans = new OrphanFileDataReader(admin, files, all, scan, lostSegments, problems.isEmpty());
     var relinker =
-        new MovedSpanRelinker(
-            admin, files, spans, Set.copyOf(report.lostSegments()), options.dryRun());
+        new MovedSpanRelinker(admin, files, spans, lostSegments, options.dryRun(), problems);
     var known = relinker.run(progress);
     known.forEach(file -> relinkStates.put(file.version(), file.state()));
     var versions = withoutKnown(versions(scan.headers()), relinker);
     var done = new ArrayList<RecoveredFile>();
 
+    int attempted = 0;
     for (var pathVersions : latestFirstByPath(versions)) {
       for (var version : pathVersions) {
-        progress.report("recover the files", done.size(), versions.size());
-        done.add(recover(version, pathVersions, spans));
+        progress.report("recover the files", attempted++, versions.size());
+        try {
+          done.add(recover(version, pathVersions, spans));
+        } catch (ClusterException e) {
+          if (e.code() == Code.UNREACHABLE || e.code() == Code.NOT_LEADER) {
+            throw e;
+          }
+          problems.add("cannot recover %s: %s".formatted(version.name().path(), e.getMessage()));
+        }
       }
     }
     for (var file : known) {
@@ -176,6 +186,11 @@ public final class ClusterFileRecovery {
       }
     }
     done.sort(Comparator.comparing(RecoveredFile::path));
+    if (!options.dryRun() && !lostSegments.isEmpty()) {
+      // Removed versions refer to lost segments, and so affect the status, until they are
+      // collected.
+      admin.call(new ClusterFileRequest.Collect());
+    }
 
     var segments = new TreeSet<>(report.heldSegments());
     all.stream()
@@ -184,10 +199,10 @@ public final class ClusterFileRecovery {
     return new Result(done, List.copyOf(segments), problems);
   }
 
-  private static List<String> scanAll(
+  private void scanAll(
       List<OrphanSegment> all, FileSpanHeaderScanner scan, ProgressMonitor progress)
       throws IOException {
-    var problems = new ArrayList<String>();
+
     int done = 0;
     for (var lost : all) {
       progress.report("read the segments", done++, all.size());
@@ -197,7 +212,6 @@ public final class ClusterFileRecovery {
         problems.add("cannot read all of %s: %s".formatted(lost.id(), e.getMessage()));
       }
     }
-    return problems;
   }
 
   /// Keeps the latest of equal headers; the others belong to earlier write attempts.
@@ -247,8 +261,9 @@ public final class ClusterFileRecovery {
       for (var file : page.files()) {
         if (isFromBackup(file) && !isMissing(file)) {
           moved.getOrDefault(file.etag(), List.of()).stream()
-              .filter(
-                  it -> it.name().path().equals(file.path()) || !it.at().isAfter(file.modifiedAt()))
+              .filter(it ->
+                  (file.latest() && it.name().path().equals(file.path()))
+                      || !it.at().isAfter(file.modifiedAt()))
               .forEach(known::add);
           known.addAll(uploadsIn(file, uploads, relinker));
         }
@@ -307,7 +322,7 @@ public final class ClusterFileRecovery {
       store(version, spans, target, new FilePrecondition.Absent());
       return result(version, version.isMultipart() ? State.JOINED : State.RECOVERED, target, "");
     } catch (ClusterException e) {
-      if (e.code() == Code.UNREACHABLE || e.code() == Code.NOT_LEADER) {
+      if (!spans.provesLoss(e)) {
         throw e;
       }
       return result(version, State.LOST, "", String.valueOf(e.getMessage()));

@@ -14,12 +14,15 @@ import io.lumeo.cluster.protocol.files.MultipartUpload;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.cluster.protocol.files.S3ObjectMetadata;
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.text.HumanFormat;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
@@ -47,34 +50,50 @@ final class MovedSpanRelinker {
   private final OrphanFileDataReader orphans;
   private final Set<Long> lostSegments;
   private final boolean dryRun;
+  private final List<String> problems;
 
+  /// The bytes, with all replicas, of each verified span that there was no space to copy.
+  private final Map<FileSpan, Long> neededBytes = new HashMap<>();
+
+  private String noSpaceReason = "";
+
+  /// @param problems receives the errors that leave a version neither relinked nor lost
   MovedSpanRelinker(
       ClusterRequestSender admin,
       ClusterFileStore files,
       OrphanFileDataReader orphans,
       Set<Long> lostSegments,
-      boolean dryRun) {
+      boolean dryRun,
+      List<String> problems) {
     this.admin = admin;
     this.files = files;
     this.orphans = orphans;
     this.lostSegments = lostSegments;
     this.dryRun = dryRun;
+    this.problems = problems;
   }
 
   /// Returns one result for each version and each part of an unfinished upload that had data in a
-  /// lost segment.
+  /// lost segment, unless a problem is reported instead.
   List<RecoveredFile> run(ProgressMonitor progress) throws IOException {
     var results = new ArrayList<RecoveredFile>();
     if (lostSegments.isEmpty()) {
       return results;
     }
     var versions = affectedVersions();
+    int done = 0;
     for (var version : versions) {
-      progress.report("relink the moved data", results.size(), versions.size());
-      results.add(relink(version, false));
+      progress.report("relink the moved data", done++, versions.size());
+      relink(version, false).ifPresent(results::add);
     }
     for (var part : affectedParts()) {
-      results.add(relink(part, true));
+      relink(part, true).ifPresent(results::add);
+    }
+    if (!neededBytes.isEmpty()) {
+      long bytes = neededBytes.values().stream().mapToLong(Long::longValue).sum();
+      problems.add(
+          "cannot relink all moved data: its replicas need %s more outside the reserve; add a disk or free space, and retry before you discard any segment (%s)"
+              .formatted(HumanFormat.bytes(bytes), noSpaceReason));
     }
     return results;
   }
@@ -155,43 +174,73 @@ final class MovedSpanRelinker {
     }
   }
 
-  private RecoveredFile relink(FileVersion file, boolean isPart) throws IOException {
-    long version = isPart ? 0 : file.id();
+  private Optional<RecoveredFile> relink(FileVersion file, boolean isPart) throws IOException {
+    Map<OwnedSpan, SpanLocation> sources;
     try {
-      moveLostSpans(file);
-      return new RecoveredFile(
-          file.path(),
-          version,
-          file.sizeBytes(),
-          file.modifiedAt(),
-          State.RELINKED,
-          file.path(),
-          "");
+      sources = findSources(file);
     } catch (ClusterException e) {
-      if (e.code() == Code.UNREACHABLE
-          || e.code() == Code.NOT_LEADER
-          || e.code() == Code.NO_SPACE) {
-        throw e;
+      if (!orphans.provesLoss(e)) {
+        reportProblem(file, e);
+        return Optional.empty();
       }
       var kind =
           isPart
               ? "part of an unfinished upload: "
               : file.latest() ? "" : "old or deleted version: ";
-      return new RecoveredFile(
-          file.path(),
-          version,
-          file.sizeBytes(),
-          file.modifiedAt(),
-          State.LOST,
-          "",
-          kind + e.getMessage());
+      return Optional.of(result(file, isPart, State.LOST, kind + e.getMessage()));
     }
+    return dryRun || copy(file, sources)
+        ? Optional.of(result(file, isPart, State.RELINKED, ""))
+        : Optional.empty();
   }
 
-  private void moveLostSpans(FileVersion file) throws IOException {
+  /// Returns whether all spans were copied. They are verified, so no failure here is a loss.
+  private boolean copy(FileVersion file, Map<OwnedSpan, SpanLocation> sources) throws IOException {
+    var rest = new ArrayDeque<>(sources.keySet());
+    try {
+      for (var source : sources.entrySet()) {
+        var span = source.getKey().span();
+        files.relocate(
+            span, source.getKey().policy(), orphans.read(span, List.of(source.getValue())));
+        rest.removeFirst();
+      }
+    } catch (ClusterException e) {
+      if (e.code() == Code.NO_SPACE) {
+        noSpaceReason = String.valueOf(e.getMessage());
+        rest.forEach(it ->
+            neededBytes.put(it.span(), (long) it.span().lengthBytes() * it.policy().replicas()));
+      } else {
+        reportProblem(file, e);
+      }
+    }
+    return rest.isEmpty();
+  }
+
+  /// One file must not hold up the others, but none can succeed without the masters.
+  private void reportProblem(FileVersion file, ClusterException failure) throws ClusterException {
+    if (failure.code() == Code.UNREACHABLE || failure.code() == Code.NOT_LEADER) {
+      throw failure;
+    }
+    problems.add(
+        "cannot relink %s (id %d): %s".formatted(file.path(), file.id(), failure.getMessage()));
+  }
+
+  private static RecoveredFile result(
+      FileVersion file, boolean isPart, State state, String problem) {
+    return new RecoveredFile(
+        file.path(),
+        isPart ? 0 : file.id(),
+        file.sizeBytes(),
+        file.modifiedAt(),
+        state,
+        state == State.LOST ? "" : file.path(),
+        problem);
+  }
+
+  private Map<OwnedSpan, SpanLocation> findSources(FileVersion file) throws IOException {
     var spans = spansOf(file);
     if (spans.stream().noneMatch(this::isLost)) {
-      return; // relinked with a copy that shares them
+      return Map.of(); // relinked with a copy that shares them
     }
     var sources = verifiedSources(file, spans, 1);
     if (sources.isEmpty()) {
@@ -201,13 +250,7 @@ final class MovedSpanRelinker {
       throw new ClusterException(
           Code.DAMAGED, "the data with its checksums does not match its ETag");
     }
-    if (!dryRun) {
-      for (var source : sources.entrySet()) {
-        var span = source.getKey().span();
-        files.relocate(
-            span, source.getKey().policy(), orphans.read(span, List.of(source.getValue())));
-      }
-    }
+    return sources;
   }
 
   /// Returns a location for each lost span such that the file has its ETag, or an empty map.

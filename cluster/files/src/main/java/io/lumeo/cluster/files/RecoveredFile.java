@@ -31,7 +31,7 @@ public record RecoveredFile(
     CONTESTED,
     /// The parts of a multipart upload were stored as one file, which may be incomplete.
     JOINED,
-    /// Not all of its bytes can be read, or it cannot be stored.
+    /// All segments were scanned, and some of its data is absent, damaged or invalid.
     LOST
   }
 }

@@ -95,7 +95,10 @@ final class FileSegmentAllocator {
       return false;
     }
     space.onWritten(segment, written.span().lengthBytes());
-    return !(change instanceof ClusterFileChange.MoveSpan) && !space.acceptsUploads(segment);
+    boolean freesSpace =
+        change instanceof ClusterFileChange.MoveSpan move
+            && !term.state().files().isLost(move.segment());
+    return !freesSpace && !space.acceptsUploads(segment);
   }
 
   /// Returns a segment to compact, or 0 if there is none. A half-copied segment frees nothing, so
