@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
@@ -36,5 +37,44 @@ class MixedMastersTest {
     it.cluster.oldestMaster = () -> NextProtocolVersion.NUMBER;
     it.cluster.call(newer);
     assertThat(it.cluster.state().files().rules()).contains(rule);
+  }
+
+  @Test
+  void aNewClusterIsActivatedByItsFirstCommandWithoutWaitingForAllMasters() throws IOException {
+    var cluster = clusterWithoutDatanodes();
+    cluster.hasUnknownMaster = true;
+    cluster.rollBackMasters(0);
+
+    cluster.runUntil("a command is applied", () -> cluster.state().lastCommandIndex() > 0);
+
+    assertThat(cluster.state().files().isProtocolActivated()).isTrue();
+  }
+
+  @Test
+  void anUpgradedClusterIsActivatedOnceTheLastMasterHasAnswered() throws IOException {
+    var cluster = clusterWithoutDatanodes();
+    cluster.oldestMaster = () -> new ProtocolVersion(1, 2);
+    cluster.rollBackMasters(0);
+    cluster.call(
+        new ClusterFileRequest.ApplyChange(
+            1, new ClusterFileChange.SetProperty("key", null, "value")));
+
+    cluster.oldestMaster = () -> ProtocolVersion.CURRENT;
+    cluster.hasUnknownMaster = true;
+    cluster.names(PeerIdentity.Role.MASTER).forEach(cluster::restart);
+    cluster.run(Duration.ofMinutes(2));
+    assertThat(cluster.state().files().isProtocolActivated()).isFalse();
+
+    cluster.hasUnknownMaster = false;
+    cluster.run(Duration.ofSeconds(2));
+    assertThat(cluster.state().files().isProtocolActivated()).isTrue();
+  }
+
+  /// Datanodes would report the reset of the log as a rollback.
+  private static SimulatedCluster clusterWithoutDatanodes() throws IOException {
+    var cluster = new ClusterScenario(new Random(1)).cluster;
+    cluster.names(PeerIdentity.Role.GATEWAY).forEach(cluster::kill);
+    cluster.names(PeerIdentity.Role.DATANODE).forEach(cluster::kill);
+    return cluster;
   }
 }

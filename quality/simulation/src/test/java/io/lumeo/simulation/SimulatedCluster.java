@@ -139,6 +139,9 @@ final class SimulatedCluster {
   /// The oldest master version, as reported to the masters.
   Supplier<ProtocolVersion> oldestMaster = () -> NextProtocolVersion.NUMBER;
 
+  /// Whether some master has never reported its version.
+  boolean hasUnknownMaster;
+
   final SimulatedClock clock = new SimulatedClock();
   final SimulatedNetwork network;
   final SimulatedReplicatedLog log;
@@ -507,7 +510,7 @@ final class SimulatedCluster {
             new MasterSettings(
                 "simulated",
                 timings,
-                () -> oldestMaster.get(),
+                assumed -> hasUnknownMaster ? assumed : oldestMaster.get(),
                 NextProtocolVersion::requiredBy,
                 2L << 30));
 

@@ -33,6 +33,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 
 /// A fixture with the term of a single master, the volume `v`, and fake datanodes `a`, `b` and `c`.
 public final class MasterFixture {
@@ -45,6 +46,9 @@ public final class MasterFixture {
   public final SimulatedNetwork network = new SimulatedNetwork(clock, random);
   public final SimulatedReplicatedLog log;
   public final LeaderTermContext term;
+
+  /// See [MasterSettings#minMasterVersion].
+  public UnaryOperator<ProtocolVersion> minMasterVersion = _ -> ProtocolVersion.CURRENT;
 
   /// The history that the datanodes report.
   public DatanodeRequest.HistoryReply history = new DatanodeRequest.HistoryReply(1, 0, 0);
@@ -69,7 +73,7 @@ public final class MasterFixture {
         new MasterSettings(
             "cluster",
             ClusterTimeouts.STANDARD,
-            () -> ProtocolVersion.CURRENT,
+            assumed -> minMasterVersion.apply(assumed),
             ClusterMetadataCommandCodec::requiredVersion,
             HEAP_BYTES);
     term =

@@ -4,6 +4,7 @@ import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import java.lang.foreign.MemorySegment;
@@ -40,16 +41,8 @@ public sealed interface ClusterMetadataCommand {
   ///
   /// @param id an idempotency key, or 0; a retry of a recent change has no effect and gets the same
   ///   result
-  /// @param isolatesBuckets whether it has the semantics of protocol 1.3: the trash is marked, a
-  ///   removed version's data stays until [ReleaseUnlinked], and a bucket's rule sets only its
-  ///   versioning. The leader chooses that once all masters can apply it
-  record ChangeFiles(long id, ClusterFileChange change, Instant at, boolean isolatesBuckets)
-      implements ClusterMetadataCommand {
-    /// A change with the semantics that every master has.
-    public ChangeFiles(long id, ClusterFileChange change, Instant at) {
-      this(id, change, at, false);
-    }
-  }
+  record ChangeFiles(long id, ClusterFileChange change, Instant at)
+      implements ClusterMetadataCommand {}
 
   /// A background command for files. All need protocol 1.2.
   sealed interface FileMaintenanceCommand extends ClusterMetadataCommand {}
@@ -57,16 +50,17 @@ public sealed interface ClusterMetadataCommand {
   /// Ends [MetadataLimits#fileBytes], now that no master keeps files on its heap.
   record LiftFileLimit() implements FileMaintenanceCommand {}
 
-  /// Removes those of these versions that are noncurrent and have expired at a time.
-  ///
-  /// @param unlinks whether their data stays until [ReleaseUnlinked]; since protocol 1.3
-  record ExpireDueVersions(List<Long> versions, Instant at, boolean unlinks)
-      implements FileMaintenanceCommand {
-    /// Releases the data at once.
-    public ExpireDueVersions(List<Long> versions, Instant at) {
-      this(versions, at, false);
-    }
+  /// Gives all later commands the semantics of protocol 1.3: the trash is marked, a removed
+  /// version's data stays until [ReleaseUnlinked], a bucket's rule sets only its versioning, and
+  /// segments may use the reserve. Starts a scan that marks the existing trash. Idempotent, and
+  /// never undone.
+  record ActivateProtocol() implements FileMaintenanceCommand {
+    /// The version that it activates.
+    public static final ProtocolVersion VERSION = new ProtocolVersion(1, 3);
   }
+
+  /// Removes those of these versions that are noncurrent and have expired at a time.
+  record ExpireDueVersions(List<Long> versions, Instant at) implements FileMaintenanceCommand {}
 
   /// Releases the data of removed versions that nobody downloads. Since protocol 1.3.
   record ReleaseUnlinked(List<Long> versions) implements FileMaintenanceCommand {}
@@ -175,15 +169,7 @@ public sealed interface ClusterMetadataCommand {
   /// it has no replicas. For a shared slot, the generation is reserved for a child instead, which
   /// is created on the parent's current replicas unless one is already pending; the slot is not
   /// changed yet. Returns the pid.
-  ///
-  /// @param mayUseReserve for a segment, whose writer the leader has admitted; since protocol 1.3
-  record BeginOpen(String volume, long epoch, int slot, boolean mayUseReserve)
-      implements ClusterMetadataCommand {
-    /// Keeps a new extent out of the reserve.
-    public BeginOpen(String volume, long epoch, int slot) {
-      this(volume, epoch, slot, false);
-    }
-  }
+  record BeginOpen(String volume, long epoch, int slot) implements ClusterMetadataCommand {}
 
   /// Commits the pending generation with the given current replicas and opens the extent. A child
   /// replaces its parent in the slot.

@@ -55,11 +55,10 @@ public final class ClusterMetadataCommandCodec {
       case ClusterMetadataCommand.Batch c ->
           c.commands().stream().anyMatch(ClusterMetadataCommandCodec::requiresThirdVersion);
       case ClusterMetadataCommand.ChangeVolumes c -> c.change().setsHolders();
-      case ClusterMetadataCommand.BeginOpen c -> c.mayUseReserve();
-      case ClusterMetadataCommand.ExpireDueVersions c -> c.unlinks();
+      case ClusterMetadataCommand.ActivateProtocol _ -> true;
       case ClusterMetadataCommand.ReleaseUnlinked _ -> true;
       case ClusterMetadataCommand.ResumeExpiry _ -> true;
-      case ClusterMetadataCommand.ChangeFiles c -> c.isolatesBuckets() || inherits(c.change());
+      case ClusterMetadataCommand.ChangeFiles c -> inherits(c.change());
       default -> false;
     };
   }
@@ -99,10 +98,11 @@ public final class ClusterMetadataCommandCodec {
       case ClusterMetadataCommand.ChangeVolumes c ->
           ProtocolRecordCodec.write(out.number(1).text(c.id()), c.change()).instant(c.at());
       case ClusterMetadataCommand.ChangeFiles c ->
-          out.number(c.isolatesBuckets() ? 45 : 40).number(c.id()).json(c.change()).instant(c.at());
+          out.number(40).number(c.id()).json(c.change()).instant(c.at());
       case ClusterMetadataCommand.LiftFileLimit _ -> out.number(41);
+      case ClusterMetadataCommand.ActivateProtocol _ -> out.number(45);
       case ClusterMetadataCommand.ExpireDueVersions c ->
-          out.number(c.unlinks() ? 53 : 42).numbers(c.versions()).instant(c.at());
+          out.number(42).numbers(c.versions()).instant(c.at());
       case ClusterMetadataCommand.ReleaseUnlinked c -> out.number(54).numbers(c.versions());
       case ClusterMetadataCommand.AdvanceFileScans c -> out.number(43).instant(c.at());
       case ClusterMetadataCommand.LoadFileRows c ->
@@ -141,10 +141,7 @@ public final class ClusterMetadataCommandCodec {
               .number(c.resumeEpoch());
       case ClusterMetadataCommand.EndLease c -> out.number(12).text(c.volume()).number(c.epoch());
       case ClusterMetadataCommand.BeginOpen c ->
-          out.number(c.mayUseReserve() ? 46 : 13)
-              .text(c.volume())
-              .number(c.epoch())
-              .number(c.slot());
+          out.number(13).text(c.volume()).number(c.epoch()).number(c.slot());
       case ClusterMetadataCommand.CommitOpen c ->
           out.number(14)
               .text(c.volume())
@@ -220,8 +217,7 @@ public final class ClusterMetadataCommandCodec {
           new ClusterMetadataCommand.GrantLease(
               in.text(), in.text(), in.text(), in.number(), in.number(), in.number());
       case 12 -> new ClusterMetadataCommand.EndLease(in.text(), in.number());
-      case 13, 46 ->
-          new ClusterMetadataCommand.BeginOpen(in.text(), in.number(), in.integer(), kind == 46);
+      case 13 -> new ClusterMetadataCommand.BeginOpen(in.text(), in.number(), in.integer());
       case 14 ->
           new ClusterMetadataCommand.CommitOpen(
               in.text(), in.number(), in.integer(), in.number(), in.number(), in.texts());
@@ -244,12 +240,12 @@ public final class ClusterMetadataCommandCodec {
       case 68 -> new ClusterMetadataCommand.AbortErasureCoding(in.text());
       case 21 -> new ClusterMetadataCommand.Batch(in.list(() -> read(in)));
       case 22 -> new ClusterMetadataCommand.AbortOpen(in.number(), in.number());
-      case 40, 45 ->
+      case 40 ->
           new ClusterMetadataCommand.ChangeFiles(
-              in.number(), in.json(ClusterFileChange.class), in.instant(), kind == 45);
+              in.number(), in.json(ClusterFileChange.class), in.instant());
       case 41 -> new ClusterMetadataCommand.LiftFileLimit();
-      case 42, 53 ->
-          new ClusterMetadataCommand.ExpireDueVersions(in.numbers(), in.instant(), kind == 53);
+      case 45 -> new ClusterMetadataCommand.ActivateProtocol();
+      case 42 -> new ClusterMetadataCommand.ExpireDueVersions(in.numbers(), in.instant());
       case 54 -> new ClusterMetadataCommand.ReleaseUnlinked(in.numbers());
       case 43 -> new ClusterMetadataCommand.AdvanceFileScans(in.instant());
       case 44 ->

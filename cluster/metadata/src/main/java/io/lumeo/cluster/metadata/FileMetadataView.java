@@ -64,6 +64,11 @@ public final class FileMetadataView {
     return files.versionCount;
   }
 
+  /// Whether [ClusterMetadataCommand.ActivateProtocol] has been applied.
+  public boolean isProtocolActivated() {
+    return files.isProtocolActivated;
+  }
+
   /// Returns the used fraction of [MetadataLimits#fileBytes], or 0 once that limit is lifted. At 1
   /// or above, new files are rejected.
   public double memoryRatio() {

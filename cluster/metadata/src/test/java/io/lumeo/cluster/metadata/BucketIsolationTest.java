@@ -17,12 +17,14 @@ class BucketIsolationTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void versioningNeitherRevivesNorKeepsTheTrash(boolean deletedAfterUpgrade) {
-    model.isUpgraded = deletedAfterUpgrade;
+    if (deletedAfterUpgrade) {
+      model.upgrade();
+    }
     long deleted = model.put("b/k");
     model.delete("b/k");
     long current = model.put("b/k");
 
-    model.isUpgraded = true;
+    model.upgrade();
     model.apply(new ClusterFileChange.EnableVersioning("b"));
     model.collectAfter(Duration.ofHours(1));
     assertThat(model.namespace().version(deleted))
@@ -34,7 +36,7 @@ class BucketIsolationTest {
 
   @Test
   void aSubdirectoryWithItsOwnReplicaCountGetsTheBucketsVersioning() throws IOException {
-    model.isUpgraded = true;
+    model.upgrade();
     var edit = new DirectoryStorageRuleUpdate(null, null, 1, null, null, null, null);
     model.apply(edit.toChange(edit.applyTo("b/db/", model.files().rule("b/db/"))));
     model.apply(new ClusterFileChange.EnableVersioning("b"));

@@ -18,8 +18,11 @@ final class FileModelCluster {
   final ModelCluster cluster = ModelCluster.of(ExtentGeometry.STANDARD, 3, 100);
   Instant now = Instant.parse("2030-01-01T12:00:00Z");
 
-  /// Whether all masters have protocol 1.3.
-  boolean isUpgraded;
+  /// Activates protocol 1.3, and marks the existing trash.
+  void upgrade() {
+    cluster.apply(new ClusterMetadataCommand.ActivateProtocol());
+    finishScans();
+  }
 
   long put(String path) {
     return put(path, Map.of());
@@ -40,11 +43,9 @@ final class FileModelCluster {
                 new ClusterFileChange.Put(path, content, new TreeMap<>(), FilePrecondition.NONE)));
   }
 
-  private void applyAll(Stream<ClusterFileChange> changes) {
+  void applyAll(Stream<ClusterFileChange> changes) {
     cluster.applyAll(
-        changes
-            .map(change -> new ClusterMetadataCommand.ChangeFiles(0, change, now, isUpgraded))
-            .toList());
+        changes.map(change -> new ClusterMetadataCommand.ChangeFiles(0, change, now)).toList());
   }
 
   long delete(String path) {
@@ -60,9 +61,7 @@ final class FileModelCluster {
   /// Advances the clock, and proposes what the leader would.
   void collectAfter(Duration time) {
     now = now.plus(time);
-    while (files().hasPendingScans()) {
-      cluster.apply(new ClusterMetadataCommand.AdvanceFileScans(now));
-    }
+    finishScans();
     for (var page = namespace().expiry(FileNamespace.ExpiryPage.START, now);
         page.isPresent();
         page = namespace().expiry(page.get(), now)) {
@@ -70,6 +69,12 @@ final class FileModelCluster {
       applyAll(page.get().currentPaths().stream().map(ClusterFileChange.ExpireObject::new));
     }
     files().idleUploads(now).forEach(id -> apply(new ClusterFileChange.AbortUpload(id, true)));
+  }
+
+  private void finishScans() {
+    while (files().hasPendingScans()) {
+      cluster.apply(new ClusterMetadataCommand.AdvanceFileScans(now));
+    }
   }
 
   /// Returns the ids of all versions and delete markers.
@@ -84,12 +89,11 @@ final class FileModelCluster {
   }
 
   long apply(ClusterFileChange change) {
-    return cluster.apply(new ClusterMetadataCommand.ChangeFiles(0, change, now, isUpgraded)).pid();
+    return cluster.apply(new ClusterMetadataCommand.ChangeFiles(0, change, now)).pid();
   }
 
   void assertRejected(Code code, ClusterFileChange change) {
-    cluster.assertRejected(
-        code, new ClusterMetadataCommand.ChangeFiles(0, change, now, isUpgraded));
+    cluster.assertRejected(code, new ClusterMetadataCommand.ChangeFiles(0, change, now));
   }
 
   FileMetadataView files() {

@@ -22,6 +22,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -66,12 +67,17 @@ final class PeerVersionTracker {
     }
   }
 
-  /// The lowest version among the masters. One that never answered is not counted.
-  ProtocolVersion minMasterVersion() {
+  /// The lowest version among the masters.
+  ///
+  /// @param assumed the version of a master that has not answered since this one started
+  ProtocolVersion minMasterVersion(ProtocolVersion assumed) {
     return log.status().members().stream()
-        .map(member -> byNode.getOrDefault(member.node(), SoftwareVersion.CURRENT).protocol())
+        .map(member ->
+            Optional.ofNullable(byNode.get(member.node()))
+                .map(SoftwareVersion::protocol)
+                .orElse(assumed))
         .min(Comparator.naturalOrder())
-        .orElse(ProtocolVersion.CURRENT);
+        .orElse(assumed);
   }
 
   /// Wraps the service to add versions to status responses.

@@ -9,6 +9,7 @@ import io.lumeo.cluster.master.membership.MembershipManager;
 import io.lumeo.cluster.master.restore.MasterMetadataRollbackDetector;
 import io.lumeo.cluster.master.term.LeaderRole;
 import io.lumeo.cluster.master.term.LeaderTermContext;
+import io.lumeo.cluster.master.term.ProtocolActivator;
 import io.lumeo.cluster.metadata.RollbackMarkerStore;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -39,6 +40,7 @@ public final class SafeModeLeaderRole implements LeaderRole {
   private final DuplicateDatanodeDetector duplicateDetector;
   private final GatewayRegistry gatewayRegistry;
   private final MembershipManager membership;
+  private final ProtocolActivator activator;
   private final Map<String, Long> heartbeatNanos = new HashMap<>();
   private @Nullable ClusterActiveLeader leader;
 
@@ -48,6 +50,10 @@ public final class SafeModeLeaderRole implements LeaderRole {
     this.term = term;
     this.trust = trust;
     this.settings = settings;
+    activator = new ProtocolActivator(term);
+    if (term.state().lastCommandIndex() == 0) {
+      activator.activateIfSupported(); // after any other command, the cluster is no longer new
+    }
     markers = new RollbackMarkerStore(term.state());
     duplicateDetector = new DuplicateDatanodeDetector(term);
     gatewayRegistry = new GatewayRegistry(term);
@@ -65,6 +71,9 @@ public final class SafeModeLeaderRole implements LeaderRole {
 
   @Override
   public CompletableFuture<? extends Record> handle(PeerIdentity from, ClusterRequest<?> request) {
+    if (isServing()) {
+      activator.activateIfSupported();
+    }
     CompletableFuture<?> ready =
         request instanceof MasterRequest.Heartbeat beat
             ? duplicateDetector.check(beat.status())
@@ -88,6 +97,7 @@ public final class SafeModeLeaderRole implements LeaderRole {
   }
 
   private void startServing() {
+    activator.start();
     leader =
         new ClusterActiveLeader(
             term,

@@ -10,7 +10,6 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.ReplicatedLog;
-import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.problem.RemedyAction;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -26,6 +25,8 @@ final class ProposalBatcher {
 
   /// Leaves headroom for the entry's own overhead.
   private static final int MAX_BYTES = ReplicatedLog.MAX_COMMAND_BYTES - 2048;
+
+  private static final ProtocolVersion BEFORE_ACTIVATION = new ProtocolVersion(1, 2);
 
   private record Proposal(
       ClusterMetadataCommand command,
@@ -44,13 +45,13 @@ final class ProposalBatcher {
     this.settings = settings;
   }
 
-  CompletableFuture<ClusterMetadataCommandResult.Applied> add(ClusterMetadataCommand proposed) {
-    var oldest = settings.minMasterVersion().get();
-    var command = newestSupported(proposed, oldest);
+  CompletableFuture<ClusterMetadataCommandResult.Applied> add(ClusterMetadataCommand command) {
+    var oldest = minMasterVersion();
     if (oldest.isBefore(settings.requiredVersion().apply(command))) {
       return ClusterException.failure(
           Code.REFUSED,
-          "a master still runs protocol %s, which does not support this change".formatted(oldest),
+          "a master still runs protocol %s, which does not support this change, or has not reported its version"
+              .formatted(oldest),
           RemedyAction.UPGRADE_CLUSTER.of().withInstruction("finish the upgrade with '{command}'"));
     }
     int bytes = ClusterMetadataCommandCodec.encode(command).length;
@@ -69,20 +70,14 @@ final class ProposalBatcher {
     return proposal.result();
   }
 
-  /// Every master must apply an entry in the same way, so the entry names its semantics.
-  private ClusterMetadataCommand newestSupported(
-      ClusterMetadataCommand command, ProtocolVersion oldest) {
-    var newest =
-        switch (command) {
-          case ClusterMetadataCommand.ChangeFiles c ->
-              new ClusterMetadataCommand.ChangeFiles(c.id(), c.change(), c.at(), true);
-          case ClusterMetadataCommand.ExpireDueVersions c ->
-              new ClusterMetadataCommand.ExpireDueVersions(c.versions(), c.at(), true);
-          case ClusterMetadataCommand.BeginOpen c when FileSegment.isSegment(c.volume()) ->
-              new ClusterMetadataCommand.BeginOpen(c.volume(), c.epoch(), c.slot(), true);
-          default -> command;
-        };
-    return oldest.isBefore(settings.requiredVersion().apply(newest)) ? command : newest;
+  /// A master that has not answered may run the previous release, unless the cluster has already
+  /// left that release or is being created by this one.
+  ProtocolVersion minMasterVersion() {
+    var state = term.state();
+    boolean isUpgraded = state.files().isProtocolActivated() || state.lastCommandIndex() == 0;
+    return settings
+        .minMasterVersion()
+        .apply(isUpgraded ? ClusterMetadataCommand.ActivateProtocol.VERSION : BEFORE_ACTIVATION);
   }
 
   private void send() {

@@ -103,6 +103,7 @@ public final class MasterStateSnapshotCodec {
       writeRows(tables.staleLineages, this::writeLineage);
       BackupLogEntryCodec.write(out, tables);
       out.number(tables.backups.loadAttempt);
+      out.flag(tables.files.isProtocolActivated).flag(tables.files.isMarkingTrash);
       out.flag(tables.backups.isExpiryPaused).numbers(List.copyOf(tables.backups.lostSegments));
       frames.write(stream, out.drain());
     }
@@ -212,6 +213,8 @@ public final class MasterStateSnapshotCodec {
       BackupLogEntryCodec.read(in, tables);
       tables.backups.loadAttempt = tables.isMigrated ? 0 : in.number();
       if (format > FORMAT_WITHOUT_HOLDERS) {
+        tables.files.isProtocolActivated = in.flag();
+        tables.files.isMarkingTrash = in.flag();
         tables.backups.isExpiryPaused = in.flag();
         tables.backups.lostSegments.addAll(in.numbers());
       }

@@ -56,7 +56,7 @@ public final class FileChangeHandler {
       LoopCaller loop,
       FileNamespaceWriter writer) {
     this.at = command.at();
-    this.isolatesBuckets = command.isolatesBuckets();
+    this.isolatesBuckets = tables.files.isProtocolActivated;
     this.loop = loop;
     this.reader = new FileNamespaceReader(tables.files.store);
     this.writer = writer;
@@ -459,7 +459,7 @@ public final class FileChangeHandler {
           "the limit of %d directory rules has been reached; remove some first"
               .formatted(MAX_RULES));
     }
-    files.setRule(rule.prefix(), rule);
+    storeRule(rule.prefix(), rule);
   }
 
   /// A small cluster is done at once. In a large one, the leader continues the scan.
@@ -473,22 +473,31 @@ public final class FileChangeHandler {
 
   private void removeRule(String prefix) throws ClusterException {
     requireNoObjectLock(prefix);
-    files.setRule(prefix, null);
+    storeRule(prefix, null);
+  }
+
+  private void storeRule(String prefix, @Nullable DirectoryStorageRule rule)
+      throws ClusterException {
+    if (files.beginsKeepingVersions(prefix, rule)) {
+      requireMarkedTrash(prefix);
+    }
+    files.setRule(prefix, rule);
+  }
+
+  /// Unmarked trash would turn into versions.
+  private void requireMarkedTrash(String prefix) throws ClusterException {
+    if (files.isMarkingTrash) {
+      throw new ClusterException(
+          Code.BUSY,
+          "cannot keep versions under '%s' yet: the masters are converting the trash of an older release; try again later"
+              .formatted(prefix));
+    }
   }
 
   private void enableVersioning(String directory) throws ClusterException {
     var rule = files.rule(directory);
     if (rule.keepVersions().isZero()) {
-      // Protocol 1.2 did not mark the trash, which must not turn into versions now.
-      var trash =
-          isolatesBuckets && !locks.isEnabled(directory)
-              ? reader
-                  .rows(FileTable.HISTORY.key(directory), FileTable.HISTORY.end(directory))
-                  .filter(row -> !row.trashed() && files.rule(row.path()).keepVersions().isZero())
-                  .toList()
-              : List.<FileVersionRow>of();
       loop.run(() -> setRule(keeping(directory, DirectoryStorageRule.FOREVER)));
-      trash.forEach(writer::markTrashed);
     }
   }
 
@@ -582,6 +591,9 @@ public final class FileChangeHandler {
           Code.REFUSED,
           "Object Lock requires versioning; enable it for bucket '%s' first"
               .formatted(change.bucket()));
+    }
+    if (!locks.isEnabled(directory)) {
+      requireMarkedTrash(directory); // a subdirectory may keep no versions
     }
     setRule(keeping(directory, rule.keepVersions()));
     files.setProperty(

@@ -51,6 +51,7 @@ public final class FileMaintenanceHandler {
     switch (command) {
       case ClusterMetadataCommand.LiftFileLimit _ ->
           writer.onHeap(() -> files.isLimitLifted = true);
+      case ClusterMetadataCommand.ActivateProtocol _ -> activateProtocol();
       case ClusterMetadataCommand.ExpireDueVersions c -> writer.expire(c.versions(), c.at());
       case ClusterMetadataCommand.ReleaseUnlinked(var ids) -> ids.forEach(writer::releaseUnlinked);
       case ClusterMetadataCommand.AdvanceFileScans(var at) -> {
@@ -59,6 +60,19 @@ public final class FileMaintenanceHandler {
       }
       case ClusterMetadataCommand.LoadFileRows rows -> load(rows);
     }
+  }
+
+  /// The pending expiry scans differ between masters that migrated at different times. That of the
+  /// root starts again here and precedes the others, so all masters mark the same pages.
+  private void activateProtocol() {
+    if (!files.isProtocolActivated && files.versionCount > files.fileCount) {
+      loop.run(() -> {
+        files.isMarkingTrash = true;
+        files.startExpiryScan("");
+      });
+      advanceExpiryScan(); // a small cluster is done at once
+    }
+    writer.onHeap(() -> files.isProtocolActivated = true);
   }
 
   /// Expires a page of paths, for a leader of protocol 1.1. Only that protocol's limit on files
@@ -172,15 +186,25 @@ public final class FileMaintenanceHandler {
       reader.rows(current, FileTable.CURRENT.end(prefix)).limit(PAGE_VERSIONS).forEach(rows::add);
     }
     var page = rows.stream().limit(PAGE_VERSIONS).toList();
-    writer.reindex(page);
+    writer.reindex(page.stream().filter(row -> !isUnmarkedTrash(row)).toList());
+    page.stream().filter(this::isUnmarkedTrash).forEach(writer::markTrashed);
     writer.onHeap(() -> {
       if (page.size() < PAGE_VERSIONS) {
         files.expiryScans.remove(prefix);
+        files.isMarkingTrash = false;
       } else {
         files.expiryScans.put(
             prefix, new FileMetadataTables.ScanCursor(page.getLast().path(), page.getLast().id()));
       }
     });
+  }
+
+  /// The scan of the root visits only noncurrent versions and delete markers.
+  private boolean isUnmarkedTrash(FileVersionRow row) {
+    return files.isMarkingTrash
+        && !row.trashed()
+        && files.rule(row.path()).keepVersions().isZero()
+        && !files.properties.containsKey(ObjectLockPolicy.configKey(row.path()));
   }
 
   private void load(ClusterMetadataCommand.LoadFileRows command) throws ClusterException {

@@ -64,6 +64,12 @@ public final class FileMetadataTables {
 
   public boolean isLimitLifted;
 
+  /// Whether [io.lumeo.cluster.metadata.ClusterMetadataCommand.ActivateProtocol] has been applied.
+  public boolean isProtocolActivated;
+
+  /// Whether the expiry scan of the root is marking the trash that protocol 1.2 left unmarked.
+  public boolean isMarkingTrash;
+
   public FileMetadataTables(ExtentGeometry geometry, KeyValueStore store) {
     this.store = store;
     this.geometry = geometry;
@@ -84,13 +90,20 @@ public final class FileMetadataTables {
   /// Sets or removes the rule of a prefix, and passes its settings on to the rules that inherit
   /// them.
   void setRule(String prefix, @Nullable DirectoryStorageRule rule) {
-    storeRule(prefix, rule == null || prefix.isEmpty() ? rule : rule.under(parentOf(rule)));
+    storeRule(prefix, rule == null || prefix.isEmpty() ? rule : rule.under(parentOf(prefix)));
     for (var child : rulesBelow(prefix)) {
-      var resolved = child.under(parentOf(child));
+      var resolved = child.under(parentOf(child.prefix()));
       if (!resolved.equals(child)) {
         storeRule(child.prefix(), resolved);
       }
     }
+  }
+
+  /// Whether [#setRule] would make a prefix keep versions that has kept none so far.
+  boolean beginsKeepingVersions(String prefix, @Nullable DirectoryStorageRule rule) {
+    var parent = prefix.isEmpty() ? DirectoryStorageRule.DEFAULT : parentOf(prefix);
+    var after = rule == null ? parent : prefix.isEmpty() ? rule : rule.under(parent);
+    return rule(prefix).keepVersions().isZero() && after.keepVersions().isPositive();
   }
 
   /// Applies the replica count of a rule to the existing files that have or inherit it.
@@ -98,7 +111,7 @@ public final class FileMetadataTables {
     replicaCountScan.start(prefix);
     for (var child : rulesBelow(prefix)) {
       if (child.isInherited(DirectoryStorageRule.Setting.REPLICAS)
-          && replicaCountScan.prefixes.contains(parentOf(child).prefix())) {
+          && replicaCountScan.prefixes.contains(parentOf(child.prefix()).prefix())) {
         replicaCountScan.start(child.prefix());
       }
     }
@@ -111,8 +124,7 @@ public final class FileMetadataTables {
         .toList();
   }
 
-  private DirectoryStorageRule parentOf(DirectoryStorageRule child) {
-    var prefix = child.prefix();
+  private DirectoryStorageRule parentOf(String prefix) {
     return rule(prefix.substring(0, prefix.offsetByCodePoints(prefix.length(), -1)));
   }
 

@@ -141,7 +141,7 @@ public final class ClusterMetadataCommandDispatcher {
   private ClusterMetadataCommandResult changeFiles(ClusterMetadataCommand.ChangeFiles command)
       throws ClusterException {
     tables.backups.checkExpiry(command);
-    var writer = fileWriter(command.isolatesBuckets());
+    var writer = fileWriter();
     long id = FileChangeHandler.commit(tables, command, loop, writer);
     var reader = new FileNamespaceReader(tables.files.store);
     return appliedToFiles(
@@ -153,14 +153,13 @@ public final class ClusterMetadataCommandDispatcher {
   private ClusterMetadataCommandResult maintainFiles(
       ClusterMetadataCommand.FileMaintenanceCommand command) throws ClusterException {
     tables.backups.checkExpiry(command);
-    var writer =
-        fileWriter(command instanceof ClusterMetadataCommand.ExpireDueVersions c && c.unlinks());
+    var writer = fileWriter();
     new FileMaintenanceHandler(tables, loop, writer).apply(command);
     return appliedToFiles(writer, List.of(), null);
   }
 
-  private FileNamespaceWriter fileWriter(boolean unlinks) {
-    return unlinks
+  private FileNamespaceWriter fileWriter() {
+    return tables.files.isProtocolActivated
         ? new FileNamespaceWriter(tables.files, tables.nextCommandIndex())
         : new FileNamespaceWriter(tables.files);
   }

@@ -11,6 +11,7 @@ import io.lumeo.cluster.metadata.tables.ExtentRow;
 import io.lumeo.cluster.metadata.tables.PackedReplicaState;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.problem.RemedyAction;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,12 +43,14 @@ final class ExtentLifecycleHandler {
       throw new ClusterException(
           Code.BUSY, inSlot + " of " + row + " is being recovered; try again in a moment");
     }
+    // The leader has already admitted the writer of a segment.
+    boolean mayUseReserve =
+        tables.files.isProtocolActivated && FileSegment.isSegment(command.volume());
     var nodes =
         inSlot.generation > 0
             ? tables.located(inSlot)
             : new ReplicaPlacementPolicy(tables)
-                .forFirstWrite(
-                    row, inSlot, inSlot.admittedProvisioning(), false, command.mayUseReserve());
+                .forFirstWrite(row, inSlot, inSlot.admittedProvisioning(), false, mayUseReserve);
     reserveGeneration(row, inSlot, nodes);
     return inSlot.pid;
   }

@@ -1,0 +1,39 @@
+package io.lumeo.cluster.master.term;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.cluster.master.MasterFixture;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ProtocolVersion;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class ProtocolActivatorTest {
+  private static final ClusterMetadataCommand NEW_COMMAND =
+      new ClusterMetadataCommand.ReleaseUnlinked(List.of());
+  private final MasterFixture master = new MasterFixture();
+
+  @Test
+  void waitsForEveryMasterAndIsNeverUndone() {
+    master.minMasterVersion = assumed -> assumed;
+    new ProtocolActivator(master.term).start();
+    assertThat(isActivatedSoon()).isFalse();
+    assertThat(master.failure(master.term.commit(NEW_COMMAND))).isEqualTo(Code.REFUSED);
+
+    master.minMasterVersion = _ -> new ProtocolVersion(1, 2);
+    assertThat(isActivatedSoon()).isFalse();
+
+    master.minMasterVersion = _ -> ProtocolVersion.CURRENT;
+    assertThat(isActivatedSoon()).isTrue();
+
+    master.minMasterVersion = assumed -> assumed;
+    assertThat(isActivatedSoon()).isTrue();
+    master.await(master.term.commit(NEW_COMMAND));
+  }
+
+  private boolean isActivatedSoon() {
+    master.passMillis(2000);
+    return master.term.state().files().isProtocolActivated();
+  }
+}
