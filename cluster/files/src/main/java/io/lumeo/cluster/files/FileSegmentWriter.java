@@ -148,6 +148,10 @@ final class FileSegmentWriter {
     private final @Nullable FileSpanHeader header;
     private final int headerBytes;
     private final IntFunction<CompletableFuture<List<Remedy>>> remedies;
+
+    /// The segments without room for this span and its header, which the masters may offer again.
+    private final List<Long> tooFull = new ArrayList<>();
+
     private int failures;
     private boolean isBlocked;
 
@@ -171,12 +175,13 @@ final class FileSegmentWriter {
       var open = current;
       if (open == null) {
         if (allocation.isDone()) {
-          allocation = allocateSegment();
+          allocation = allocateSegment(tooFull);
         }
         return context.handle(allocation, this::begin, this::retry);
       }
       int offset = offsetIn(open);
       if (offset + bytes.byteSize() > context.geometry().extentBytes()) {
+        tooFull.add(open.id);
         retire(open);
         return begin();
       }
@@ -309,10 +314,11 @@ final class FileSegmentWriter {
     }
   }
 
-  private CompletableFuture<Ack> allocateSegment() {
+  private CompletableFuture<Ack> allocateSegment(List<Long> tooFull) {
     var avoid = new ArrayList<>(attached.keySet());
     avoid.add(failedSegment);
     avoid.add(avoided);
+    avoid.addAll(tooFull);
     return context
         .callMaster(
             new ClusterFileRequest.AllocateSegment(redundancy, avoid, forCompaction ? true : null))
