@@ -1,6 +1,7 @@
 package io.lumeo.simulation;
 
 import static io.lumeo.simulation.FileRestoreFixture.SPAN;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.files.ClusterFileRecovery;
@@ -17,6 +18,7 @@ import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.LifecycleConfig;
 import io.lumeo.cluster.protocol.files.LifecycleRule;
@@ -149,6 +151,54 @@ class RestoredFilesTest {
   }
 
   @SeededTest(seeds = 1, nightly = 10)
+  void aPartlyDeletedStripeDoesNotBlockRecovery(Random random) throws IOException {
+    var it = new FileRestoreFixture(random);
+    var bytes = SimulatedCluster.filled(SPAN / 2, 1);
+    var file = putForEncoding(it, bytes);
+    var backup = it.cluster.backUp("b", false);
+    var segment = moveToStripe(it, file);
+    long kept = requireNonNull(segment.stripe()).fragments().getFirst().pid();
+    it.cluster.intercept((from, _, request, service) ->
+        request instanceof DatanodeRequest.DeleteReplicas delete && delete.pids().contains(kept)
+            ? ClusterException.failure(Code.FAILED, "injected")
+            : service.handle(from, request));
+    it.move(file);
+    it.restore(backup);
+
+    var result = it.recover(false);
+
+    long key = ReplicaLabel.key(FileSegment.volume(segment.id()));
+    assertThat(result.segments()).contains(ReplicaLabel.group(key, ReplicaLabel.FRAGMENT));
+    assertThat(it.read(file)).isEqualTo(bytes);
+  }
+
+  @SeededTest(seeds = 1, nightly = 10)
+  void fragmentsOnDatanodesThatAreDownAreNotALoss(Random random) throws IOException {
+    var it = new FileRestoreFixture(random);
+    // With four blocks, the first and last fragments of 3+1 have the sizes of 2+2.
+    var bytes = new byte[3 * FileRestoreFixture.GEOMETRY.blockBytes() + 1];
+    random.nextBytes(bytes);
+    var file = putForEncoding(it, bytes);
+    var backup = it.cluster.backUp("b", false);
+    var fragments = requireNonNull(moveToStripe(it, file).stripe()).fragments();
+    var nodes =
+        fragments.subList(1, 3).stream().map(each -> each.current().getFirst().node()).toList();
+    it.restore(backup);
+    it.settle();
+    nodes.forEach(it.cluster::kill);
+    it.settle();
+
+    var result = it.recoverInPlace();
+
+    assertThat(result.files()).noneMatch(each -> each.state() == State.LOST);
+    assertThat(result.problems()).anyMatch(problem -> problem.contains("start the datanodes"));
+    nodes.forEach(it.cluster::start);
+    it.settle();
+    assertThat(it.recover(false).isComplete()).isTrue();
+    assertThat(it.read(file)).isEqualTo(bytes);
+  }
+
+  @SeededTest(seeds = 1, nightly = 10)
   void aNewerUploadThatEqualsADeletedVersionIsRecovered(Random random) throws IOException {
     var it = new FileRestoreFixture(random);
     var bytes = SimulatedCluster.filled(1000, 1);
@@ -271,6 +321,23 @@ class RestoredFilesTest {
     it.cluster.runUntil("the others expire", () -> it.cluster.state().files().versionCount() == 2);
     assertThat(it.versions()).map(FileVersion::id).containsExactly(current.id(), locked.id());
     assertThat(problems(it)).doesNotContain(ProblemCode.EXPIRY_PAUSED);
+  }
+
+  private static FileVersion putForEncoding(FileRestoreFixture it, byte[] bytes)
+      throws IOException {
+    var coding = new RedundancyPolicy.ErasureCoding(3, 1, Duration.ZERO, 0);
+    it.files.setRule(
+        new DirectoryStorageRule(
+            "", Duration.ofDays(1), Duration.ofDays(1), new RedundancyPolicy(3, coding)));
+    return it.put("coded", bytes);
+  }
+
+  private static FileSegment moveToStripe(FileRestoreFixture it, FileVersion file)
+      throws IOException {
+    it.move(file);
+    it.call(new ClusterFileRequest.SealForEncoding());
+    it.settle();
+    return it.segments(file).getFirst();
   }
 
   /// Recovers a newer upload in place while the version that it replaces cannot be relinked.

@@ -151,7 +151,8 @@ public final class ClusterFileRecovery {
       problems.add(
           "cannot relink moved files: an earlier release restored the masters; upgrade them, take a new metadata backup, and restore that");
     }
-    var all = OrphanSegmentFinder.find(admin, report, problems);
+    var found = OrphanSegmentFinder.find(admin, report, problems);
+    var all = found.segments();
     var scan = new FileSpanHeaderScanner(files.geometry(), files::read);
     scanAll(all, scan, progress);
     var lostSegments = Set.copyOf(report.lostSegments());
@@ -193,6 +194,7 @@ public final class ClusterFileRecovery {
     }
 
     var segments = new TreeSet<>(report.heldSegments());
+    segments.addAll(found.undecodableStripes());
     all.stream()
         .filter(it -> scan.hasHeader(it) || it.hasSegmentLabel())
         .forEach(it -> segments.add(it.id()));

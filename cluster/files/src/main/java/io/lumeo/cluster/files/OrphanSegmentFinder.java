@@ -53,6 +53,12 @@ final class OrphanSegmentFinder {
     }
   }
 
+  /// The outcome of a search.
+  ///
+  /// @param undecodableStripes the ids of stripes of which too few fragments exist, as an
+  ///   interrupted encoding or deletion leaves them
+  record Result(List<OrphanSegment> segments, List<String> undecodableStripes) {}
+
   private record LabeledReplica(
       ReplicaLocation replica, ReplicaReport report, ReplicaLabel label) {}
 
@@ -67,9 +73,8 @@ final class OrphanSegmentFinder {
     status = admin.call(new ClusterAdminRequest.GetStatus(false));
   }
 
-  /// Reports unreadable candidates in `problems`.
-  static List<OrphanSegment> find(
-      ClusterRequestSender admin, MasterRestoreReport report, List<String> problems)
+  /// Reports candidates that may be only temporarily unreadable in `problems`.
+  static Result find(ClusterRequestSender admin, MasterRestoreReport report, List<String> problems)
       throws IOException {
     return new OrphanSegmentFinder(admin).of(report, problems);
   }
@@ -87,9 +92,9 @@ final class OrphanSegmentFinder {
     }
   }
 
-  private List<OrphanSegment> of(MasterRestoreReport report, List<String> problems)
-      throws IOException {
+  private Result of(MasterRestoreReport report, List<String> problems) throws IOException {
     var all = new ArrayList<OrphanSegment>();
+    var undecodable = new ArrayList<String>();
     for (var name : report.heldSegments()) {
       var segment = findKnown(admin, FileSegment.id(name));
       if (segment.isPresent()) {
@@ -108,16 +113,39 @@ final class OrphanSegmentFinder {
       var group = requireNonNull(replicasByGroup.get(found.id()));
       var candidateLayouts =
           group.isEmpty() ? List.<FileSegment>of() : candidateLayouts(found, group);
-      if (candidateLayouts.isEmpty() && mayBeSegment(found)) {
+      var readable = candidateLayouts.stream().filter(OrphanSegmentFinder::isDecodable).toList();
+      if (isFullyListedStripe(report, found, group)) {
+        if (readable.isEmpty()) {
+          undecodable.add(found.id());
+        }
+      } else if (mayBeSegment(found)
+          && (readable.isEmpty() || readable.size() < candidateLayouts.size())) {
+        // The true layout may be one that needs the absent fragments.
         problems.add(
             "cannot read %s; start the datanodes that hold it, or discard it"
                 .formatted(found.id()));
       }
-      for (var segment : candidateLayouts) {
+      for (var segment : readable) {
         all.add(toOrphanSegment(found.id(), group.getFirst().label().volume(), segment));
       }
     }
-    return all;
+    return new Result(all, undecodable);
+  }
+
+  /// Whether no further fragment can appear: all that the restore saw are listed, and no datanode
+  /// or disk is offline.
+  private boolean isFullyListedStripe(
+      MasterRestoreReport report,
+      MasterRestoreReport.OrphanGroup found,
+      List<LabeledReplica> group) {
+    return found.kind() == MasterRestoreReport.OrphanCause.FRAGMENTS
+        && group.stream().map(it -> it.report().pid()).distinct().count() >= found.extents()
+        && report.staleDatanodes().isEmpty()
+        && status.datanodes().stream().allMatch(OrphanSegmentFinder::isFullyOnline);
+  }
+
+  private static boolean isFullyOnline(ClusterStatus.DatanodeInfo node) {
+    return node.up() && node.status().disks().stream().allMatch(it -> it.failure() == null);
   }
 
   private void list(DatanodeStatus node) throws IOException {
@@ -152,7 +180,7 @@ final class OrphanSegmentFinder {
           mayBeSegment(found)
               ? List.of(new FileSegment(0, 0, RedundancyPolicy.DEFAULT, newest(0, group), null))
               : List.of();
-      case FRAGMENTS -> stripes(group);
+      case FRAGMENTS -> stripes(group, found.extents());
       case EARLIER_CONTENT, ROLLED_BACK -> List.of();
     };
   }
@@ -160,12 +188,12 @@ final class OrphanSegmentFinder {
   /// Fragments do not record their scheme, so this tries each number of data fragments that matches
   /// their sizes. Decoding does not depend on the number of parity fragments. Only the last
   /// encoding attempt can have completed.
-  private List<FileSegment> stripes(List<LabeledReplica> group) {
+  private List<FileSegment> stripes(List<LabeledReplica> group, int knownFragments) {
     long first = group.stream().mapToLong(OrphanSegmentFinder::firstPid).max().orElseThrow();
     var last = group.stream().filter(it -> firstPid(it) == first).toList();
     int blocks = (int) (last.getFirst().label().sizeBytes() / status.geometry().blockBytes());
     int count = 1 + last.stream().mapToInt(it -> it.label().slot()).max().orElseThrow();
-    return IntStream.rangeClosed(1, count)
+    return IntStream.rangeClosed(1, Math.max(count, knownFragments))
         .mapToObj(data ->
             new Stripe(
                 data,
@@ -175,7 +203,6 @@ final class OrphanSegmentFinder {
                     .toList(),
                 null))
         .filter(stripe -> last.stream().allMatch(it -> fits(it, stripe)))
-        .filter(stripe -> present(stripe) >= stripe.data())
         .map(stripe ->
             new FileSegment(0, 0, RedundancyPolicy.DEFAULT, stripe.fragments().getFirst(), stripe))
         .toList();
@@ -187,8 +214,11 @@ final class OrphanSegmentFinder {
         && fragment.report().mappedBlocks() == stripe.blocksOf(number);
   }
 
-  private static long present(Stripe stripe) {
-    return stripe.fragments().stream().filter(it -> !it.current().isEmpty()).count();
+  private static boolean isDecodable(FileSegment segment) {
+    var stripe = segment.stripe();
+    return stripe == null
+        || stripe.fragments().stream().filter(it -> !it.current().isEmpty()).count()
+            >= stripe.data();
   }
 
   private static long firstPid(LabeledReplica fragment) {
