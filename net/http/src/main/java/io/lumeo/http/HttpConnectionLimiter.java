@@ -1,7 +1,8 @@
 package io.lumeo.http;
 
 import io.helidon.common.socket.SocketOptions;
-import io.lumeo.block.linux.SocketDescriptors;
+import io.lumeo.block.linux.ChannelDescriptors;
+import io.lumeo.block.linux.LinuxSyscalls;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -43,6 +44,10 @@ public final class HttpConnectionLimiter implements SocketOptions {
   private static final Logger LOG = System.getLogger(HttpConnectionLimiter.class.getName());
 
   private static final int CHECKS_PER_TIMEOUT = 20;
+  private static final int IPPROTO_TCP = 6;
+
+  /// Unlike a small send buffer, it does not limit the bytes in flight, and so not the throughput.
+  private static final int TCP_NOTSENT_LOWAT = 25;
 
   private final HttpLimits limits;
   private final Set<InetAddress> proxies;
@@ -90,7 +95,12 @@ public final class HttpConnectionLimiter implements SocketOptions {
   public void configureSocket(SocketChannel channel) {
     DEFAULTS.configureSocket(channel);
     if (limits.unsentBytes() > 0
-        && !SocketDescriptors.limitUnsentBytes(channel, limits.unsentBytes())) {
+        && LinuxSyscalls.setsockopt(
+                ChannelDescriptors.of(channel),
+                IPPROTO_TCP,
+                TCP_NOTSENT_LOWAT,
+                limits.unsentBytes())
+            < 0) {
       LOG.log(Level.DEBUG, "cannot limit the unsent bytes of a connection");
     }
     register(channel.socket());

@@ -3,7 +3,6 @@ package io.lumeo.cli.cluster;
 import io.lumeo.cli.ResultPrinter;
 import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.cluster.protocol.files.FileSegment;
-import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
 import io.lumeo.cluster.protocol.status.MasterRestoreReport;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.cluster.ClusterRecoveryService;
@@ -83,7 +82,8 @@ final class RestoreReportFormatter {
               .formatted(node));
     }
     if (Boolean.TRUE.equals(report.expiryPaused())) {
-      printer.line(ClusterProblemFactory.expiryPaused().message());
+      printer.line(
+          "expiry is paused; repeat later changes to retention, holds, rules and the trash, and then run 'lumeo cluster resume-expiry'");
     }
     if (!report.suspendedKeys().isEmpty()) {
       printer.line(

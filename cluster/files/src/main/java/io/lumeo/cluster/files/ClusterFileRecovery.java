@@ -324,7 +324,7 @@ public final class ClusterFileRecovery {
       store(version, spans, target, new FilePrecondition.Absent());
       return result(version, version.isMultipart() ? State.JOINED : State.RECOVERED, target, "");
     } catch (ClusterException e) {
-      if (!spans.provesLoss(e)) {
+      if (!spans.isPermanentLoss(e)) {
         throw e;
       }
       return result(version, State.LOST, "", String.valueOf(e.getMessage()));

@@ -179,7 +179,7 @@ final class MovedSpanRelinker {
     try {
       sources = findSources(file);
     } catch (ClusterException e) {
-      if (!orphans.provesLoss(e)) {
+      if (!orphans.isPermanentLoss(e)) {
         reportProblem(file, e);
         return Optional.empty();
       }

@@ -53,7 +53,7 @@ final class OrphanFileDataReader {
 
   /// Whether a failure to read and verify a file shows that its data is absent or does not match.
   /// After an incomplete scan, none does: the data may be in the unread part.
-  boolean provesLoss(ClusterException failure) {
+  boolean isPermanentLoss(ClusterException failure) {
     return isScanComplete
         && (failure.code() == Code.NOT_FOUND
             || failure.code() == Code.DAMAGED

@@ -1,6 +1,6 @@
 package io.lumeo.nbd.client;
 
-import io.lumeo.block.linux.SocketDescriptors;
+import io.lumeo.block.linux.ChannelDescriptors;
 import io.lumeo.nbd.protocol.NbdChannel;
 import java.io.Closeable;
 import java.io.IOException;
@@ -25,7 +25,7 @@ public record LocalNbdExport(Path socket, String name, @Nullable String owner) {
       implements Closeable {
     /// The socket's descriptor, until it is closed.
     public int descriptor() {
-      return SocketDescriptors.of(channel);
+      return ChannelDescriptors.of(channel);
     }
 
     @Override

@@ -5,7 +5,7 @@ import io.lumeo.block.holder.HolderLifetime;
 import io.lumeo.block.holder.HolderRequest.RequestState;
 import io.lumeo.block.holder.TcpEndpoints;
 import io.lumeo.block.holder.VolumeHolder;
-import io.lumeo.block.linux.SocketDescriptors;
+import io.lumeo.block.linux.ChannelDescriptors;
 import io.lumeo.nbd.NbdContentId;
 import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.NbdControlRequest.Operation;
@@ -249,7 +249,7 @@ final class NbdClientExports implements NbdNegotiationHandler {
 
   /// The JDK reports only the user of a peer, so this needs the socket's descriptor.
   private HolderLifetime peerLifetime() throws IOException {
-    var lifetime = HolderLifetime.ofPeer(SocketDescriptors.of(socket));
+    var lifetime = HolderLifetime.ofPeer(ChannelDescriptors.of(socket));
     if (!socket.isOpen()) {
       throw new ClosedChannelException(); // the descriptor may have been reused
     }
