@@ -134,7 +134,8 @@ def write_file(key):
     has_directory = any(current(other) for other in KEYS if other.startswith(key[:-1]))
     # Commands and mounts ignore a suspension.
     if has_directory and versioning != "Suspended" and ask(f"write {BUCKET}/{key} {body}"):
-        add(key, Version(body.encode()), call("head_object", Key=key).get("VersionId"))
+        found = call("head_object", Key=key)
+        add(key, Version(body.encode(), {name: found["Metadata"][name] for name in ["mode", "mtime"]}), found.get("VersionId"))
 
 
 def disturb(_):

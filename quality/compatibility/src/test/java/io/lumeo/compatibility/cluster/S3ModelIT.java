@@ -1,11 +1,13 @@
 package io.lumeo.compatibility.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.SeededTest;
+import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.TmpfsTempDirFactory;
 import io.lumeo.testing.rig.FetchedTools;
 import io.lumeo.testing.rig.Launcher;
@@ -49,7 +51,12 @@ class S3ModelIT {
           line -> {
             var words = line.split(" ", -1);
             switch (words[0]) {
-              case "write" -> WRITE.run(root.resolve(words[1]), words[2]).expectSuccess();
+              // The kernel may still cache a name that S3 has changed.
+              case "write" ->
+                  await()
+                      .atMost(TestTimeouts.HANG)
+                      .untilAsserted(
+                          () -> WRITE.run(root.resolve(words[1]), words[2]).expectSuccess());
               case "restart" -> {
                 cluster.nodes().stop("master-1");
                 cluster.nodes().start("master-1");
