@@ -159,6 +159,10 @@ class ClusterBackupTest {
       var unpack = "cluster restore-master DIR/metadata -config DIR/c/configs/master-1.json";
       assertThat(LumeoInProcess.run(unpack, directory).output()).contains("existing state");
       var raft = Files.move(master.resolve("raft"), directory.resolve("raft"));
+      var certificates =
+          Files.move(master.resolve("certificates"), directory.resolve("certificates"));
+      assertThat(LumeoInProcess.run(unpack, directory).output()).contains("has no certificates");
+      Files.move(certificates, master.resolve("certificates"));
       assertThat(LumeoInProcess.run(unpack, directory).output()).contains("to the state of");
       Files.move(raft, master.resolve("raft"));
       assertThatThrownBy(() -> cluster.nodes().start("master-1"))

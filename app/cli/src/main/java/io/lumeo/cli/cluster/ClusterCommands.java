@@ -515,7 +515,8 @@ public final class ClusterCommands {
           String directory,
       @Option(
               names = "--in-place",
-              description = "Restore each file to its original path, unless a newer file exists.")
+              description =
+                  "Restore each file to its original path, unless a newer one exists, or it was multipart or compacted.")
           boolean inPlace,
       @Option(
               names = "--discard",
@@ -539,7 +540,7 @@ public final class ClusterCommands {
     if (!result.isComplete()) {
       throw new StorageSystemException.CommandFailed(
           result.problems().isEmpty()
-              ? "some files are lost, so the segments are kept; permanently delete the lost versions and retry, or delete the segments with 'lumeo cluster discard'"
+              ? "some files are lost, so the segments are kept; delete each lost version with 'lumeo client delete ID --now' and retry, or delete the segments with 'lumeo cluster discard'"
               : "the recovery is incomplete, so the segments are kept; resolve the listed problems, and retry");
     }
     if (discard && !dryRun && !result.segments().isEmpty()) {

@@ -268,7 +268,13 @@ public final class ClusterFileCommands {
     var files = files(options, yes);
     var deleted = emptyTrash ? files.emptyTrash().message() + "; " : "";
     var totals = files.collectGarbage();
-    session.printer(options).done(deleted + FileCommandOutputFormatter.segments(totals), totals);
+    var rest =
+        totals.garbageBytes() < 1 << 20
+            ? ""
+            : "; a segment is compacted once it is idle and half garbage, or space is short";
+    session
+        .printer(options)
+        .done(deleted + FileCommandOutputFormatter.segments(totals) + rest, totals);
   }
 
   /// Parses a download target. [Path] drops the trailing slash that marks a directory.

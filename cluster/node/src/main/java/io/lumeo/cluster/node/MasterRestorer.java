@@ -30,7 +30,7 @@ public record MasterRestorer(NodeConfiguration configuration, NodeCredentials cr
   /// one. It is restored at the next start.
   ///
   /// @throws StorageException.Busy if the master is running
-  /// @throws StorageException.InvalidArgument if it has existing state
+  /// @throws StorageException.InvalidArgument if it has existing state, or no certificates
   public static void install(MasterBackupContents saved, NodeConfiguration master)
       throws IOException {
     try (var _ = DirectoryLock.acquire(master.dataDirectory())) {
@@ -39,6 +39,11 @@ public record MasterRestorer(NodeConfiguration configuration, NodeCredentials cr
             ("master %s has existing state; to restore the backup, first move directory %s"
                     + " away on every master")
                 .formatted(master.id(), master.raftDirectory()));
+      }
+      if (!NodeCredentials.exist(master.certificates())) {
+        throw new StorageException.InvalidArgument(
+            "master %s has no certificates, and a backup contains none; first put back a copy of directory %s, or initialize a new cluster, which each datanode must join again"
+                .formatted(master.id(), master.certificates()));
       }
       saved.writeInto(master.dataDirectory());
     }

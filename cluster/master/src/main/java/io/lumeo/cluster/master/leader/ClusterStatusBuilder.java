@@ -30,6 +30,7 @@ import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.DatanodeStats;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -110,6 +111,12 @@ public final class ClusterStatusBuilder {
     var repairer = leader.repairer();
     var repair = leader.repair();
     var lost = repairer.lostExtents();
+    // Data that a restore has lost is also unavailable, but no datanode can bring it back.
+    leader
+        .backupHandler()
+        .problems()
+        .filter(ClusterStatusBuilder::isMissingData)
+        .forEach(problems::add);
     checkUnavailable(lost);
     checkStuckRecovery(leader.recovery().stuckExtents());
     problems.addAll(leader.blockedWrites().problems());
@@ -155,7 +162,8 @@ public final class ClusterStatusBuilder {
     listed.stream()
         .filter(gateway -> !gateway.up())
         .forEach(gateway -> problems.add(ClusterProblemFactory.gatewayDown(gateway.node())));
-    leader.backupHandler().problems().forEach(problems::add);
+
+    leader.backupHandler().problems().filter(it -> !isMissingData(it)).forEach(problems::add);
     problems.addAll(leader.evictions().problems());
     checkSaturation(leader.saturation().datanodes());
     var waiting =
@@ -194,6 +202,10 @@ public final class ClusterStatusBuilder {
           ClusterProblemFactory.extentsUnrecoverable(
               stuck.size(), String.join(", ", names(volumes))));
     }
+  }
+
+  private static boolean isMissingData(Problem problem) {
+    return problem.code() == ProblemCode.FILE_DATA_MISSING;
   }
 
   private void checkMemory() {
