@@ -26,20 +26,21 @@ class ReplicaCommandsTest {
             cluster.write("db", 0, 7);
             return cluster.read("db", 0);
           });
-      var upload = threads.submit(() -> cluster.lumeo("client upload DIR/file file"));
+
       var volume = "volume set db --option min-replicas=";
       var files = "client rule / --min-replicas ";
 
       await()
           .untilAsserted(() ->
-              assertThat(cluster.run("cluster status").output())
-                  .contains(volume + "1 --dir", files + "1 --dir"));
-      assertThat(cluster.run("doctor").output()).contains(volume + 1, files + 1);
+              assertThat(cluster.run("cluster status").output()).contains(volume + "1 --dir"));
+      assertThat(cluster.run("client upload DIR/file file").output())
+          .contains("too few datanodes", files + 1);
+      assertThat(cluster.run("doctor").output()).contains(volume + 1);
       assertThat(cluster.lumeo(volume + 1)).contains("warning", "min-replicas=2 again");
       cluster.lumeo(files + 1);
 
       assertThat(write.get()).isEqualTo(7);
-      assertThat(upload.get()).isNotEmpty();
+      cluster.lumeo("client upload DIR/file file");
       assertThat(cluster.run("doctor").output()).contains(volume + 2, files + 2);
 
       assertThat(cluster.lumeo("volume set db -O replicas=1")).contains("one disk failure");
