@@ -91,7 +91,13 @@ final class GarbageCollectionRun {
                 result.complete(stats);
               }
             },
-            _ -> result.complete(stats));
+            failure -> {
+              if (failure.code() != ClusterException.Code.INVALID) {
+                result.completeExceptionally(failure);
+              } else {
+                result.complete(stats); // an older leader rejects the request
+              }
+            });
   }
 
   private void retryIfFull(ClusterException failure, int waits, Runnable retry) {
