@@ -244,7 +244,7 @@ reports:
 metrics:
   port: 9846
 
-# The console and API of `lumeo serve`, which also exports the pool `images` over NBD.
+# The console and API of `lumeo up --config`, which also exports the pool `images` over NBD.
 server:
   listen: 0.0.0.0:9000
   names: [storage.example.com]

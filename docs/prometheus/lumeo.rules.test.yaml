@@ -153,7 +153,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, threshold: "1"}
             exp_annotations:
-              summary: No host is being monitored
+              summary: No system is being monitored
               description: No metrics are collected, so no other alert can fire.
               next_steps: "systemctl status lumeo-agent # read-only\njournalctl -u lumeo-agent -n 50 # read-only"
       - {eval_time: 9m, alertname: VerificationOld}

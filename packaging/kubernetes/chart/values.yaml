@@ -10,7 +10,7 @@ shared: false
 lumeo:
   # The driver is the Lumeo that is installed on the node.
   command: [/usr/bin/lumeo]
-  # The options of 'lumeo csi' that select the storage system: --dir, --host, --config and --gateway.
+  # The options of 'lumeo csi' that select the storage system: --dir, --system, --config and --gateway.
   # The default is the node's LVM.
   options: []
   # Any image that has sh and nsenter.

@@ -228,7 +228,7 @@ export const en = {
     volumes: 'Volumes',
     snapshots: 'Snapshots',
     pools: 'Pools',
-    hosts: 'Hosts',
+    hosts: 'Systems',
     trash: 'Trash',
     policies: 'Policies',
     tasks: 'Tasks',
@@ -503,7 +503,7 @@ export const en = {
     restoreCommand: 'Restore a file or directory; PATH is its path in the volume',
     copy: 'Copy elsewhere',
     target: 'Target pool',
-    otherTargets: 'The server copies only to the hosts of its configuration. For another directory, disk or machine (HOST:), run this:',
+    otherTargets: 'The server copies only to the systems of its configuration. For another directory, disk or machine (HOST:), run this:',
     copyCommand: 'Copy it to a directory, a disk or another machine (HOST:)',
   },
 
@@ -514,7 +514,7 @@ export const en = {
     name: 'Name on the target',
     movesTo: (address: string): string => `Moving to ${address}`,
     about: 'You can keep using the volume. Finish when its clients can be stopped.',
-    states: { copying: 'Copying', paused: 'Paused', finishing: 'Finishing', unknown: 'A host cannot be read' },
+    states: { copying: 'Copying', paused: 'Paused', finishing: 'Finishing', unknown: 'A system cannot be read' },
     copiedUpTo: 'Copied up to',
     remaining: 'Remaining in the latest snapshot',
     finish: 'Finish moving',
@@ -572,7 +572,7 @@ export const en = {
   pools: {
     about: 'Pools provide the space for volumes.',
     none: 'No pools yet',
-    noneNext: 'Serve a directory as a pool, or add hosts to the configuration.',
+    noneNext: 'Serve a directory as a pool, or add systems to the configuration.',
     data: 'Data',
     metadata: 'Metadata',
     block: 'Data block',
@@ -604,10 +604,10 @@ export const en = {
 
   hosts: {
     about: 'The systems that this server manages.',
-    none: 'No hosts yet',
+    none: 'No systems yet',
     noneNext: 'List LVM hosts and pool directories under ‘hosts’.',
     toConfiguration: 'Open the configuration',
-    one: 'Host',
+    one: 'System',
     where: 'Location',
     lastSeenAt: 'Last seen',
     states: { failing: 'Unreachable', unknown: 'Not seen yet' },
@@ -803,7 +803,7 @@ export const en = {
   },
 
   reports: {
-    about: 'One-page summaries of all hosts.',
+    about: 'One-page summaries of all systems.',
     create: 'New report',
     none: 'No reports yet',
     noneNext: 'Create a report on changes, snapshots and capacity.',
@@ -909,7 +909,7 @@ export const en = {
     lastUsed: 'Last used',
     expires: 'Expires',
     configuration: 'Configuration',
-    configurationAbout: 'The file lumeo.yaml: hosts, policies, growth, alerts. It is checked while you type.',
+    configurationAbout: 'The file lumeo.yaml: systems, policies, growth, alerts. It is checked while you type.',
     saveConfiguration: 'Save the configuration',
     changedMeanwhile: 'Another user has changed the configuration. Copy your edits, reload the page, and apply them again.',
     line: (line: number): string => `Line ${line}`,

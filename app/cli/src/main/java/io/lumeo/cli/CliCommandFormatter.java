@@ -35,9 +35,9 @@ public final class CliCommandFormatter implements RemedyCommandFormatter {
     return switch (action) {
       case SHOW_HELP -> "--help";
       case SERVE_POOL -> "up {directory}";
-      case DIAGNOSE -> "doctor --host {host}";
-      case SHOW_HOST -> "host show --host {host}";
-      case FORECAST -> "forecast {name} --host {host}";
+      case DIAGNOSE -> "doctor --system {host}";
+      case SHOW_HOST -> "system show --system {host}";
+      case FORECAST -> "forecast {name} --system {host}";
       case MEASURE_LAYOUTS -> "tune layout";
       case ADD_CHANNEL -> "channel add";
       case SILENCE_ALERTS -> "alerts silence";
@@ -58,7 +58,7 @@ public final class CliCommandFormatter implements RemedyCommandFormatter {
       case EXTEND_POOL_METADATA -> "pool extend {name} --metadata {size}";
       case SET_DISCARDS -> "pool set {name} --discard {mode}";
       case SET_AUTO_EXTEND ->
-          "pool set {name} --auto-extend-at {threshold} --auto-extend-by {step}";
+          "pool set {name} --auto-extend-at {threshold} --auto-extend-step {step}%";
       case ENABLE_ZEROING -> "pool set --zero-new-blocks";
       case ENABLE_WRITES -> "pool set --read-only false";
       case LIST_VOLUMES -> "volume list";
@@ -83,7 +83,7 @@ public final class CliCommandFormatter implements RemedyCommandFormatter {
       case TRASH_SNAPSHOT -> "snapshot delete {name} --keep-for {time}";
       case DELETE_SNAPSHOT -> "snapshot delete {name} --now";
       case PRUNE_SNAPSHOTS -> "snapshot prune {policy}";
-      case PREVIEW_PRUNE -> "snapshot prune {policy} --host {host} --dry-run";
+      case PREVIEW_PRUNE -> "snapshot prune {policy} --system {host} --dry-run";
       case MEASURE_TRASH -> "trash list --exact";
       case RESTORE_FROM_TRASH -> "trash restore {name}";
       case PURGE_FROM_TRASH -> "trash purge {name}";
@@ -101,8 +101,8 @@ public final class CliCommandFormatter implements RemedyCommandFormatter {
       case SHOW_POLICY -> "policy show {policy}";
       case RUN_POLICY -> "policy run {policy}";
       case PREVIEW_POLICY -> "policy run {policy} --dry-run";
-      case EXPLAIN_GROWTH -> "grow explain --host {host}";
-      case EXPLAIN_RETENTION -> "retention explain --host {host}";
+      case EXPLAIN_GROWTH -> "auto-extend explain --system {host}";
+      case EXPLAIN_RETENTION -> "policy explain --system {host}";
       case START_MIGRATION -> "migration start {name}";
       case LIST_MIGRATIONS -> "migration list";
       case FINISH_MIGRATION -> "migration finish {name}";

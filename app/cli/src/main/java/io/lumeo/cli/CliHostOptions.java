@@ -7,11 +7,10 @@ import picocli.CommandLine.Option;
 /// The options of a command that runs programs on hosts.
 public class CliHostOptions extends CliConfigurationOptions {
   @Option(
-      names = "--host",
-      paramLabel = "HOST",
+      names = "--system",
+      paramLabel = "SYSTEM",
       description =
-          "Select a configured host. Commands that act on one system also accept 'local'"
-              + " or any SSH host.")
+          "Select a configured system. Commands that act on one system also accept 'local' or an SSH host, for its LVM.")
   @Nullable String host;
 
   @Option(names = "--sudo", description = "Run the host's commands through 'sudo -n'.")

@@ -4,95 +4,159 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Aliases and hints for commonly guessed commands. An unambiguous alias runs its command; an
-/// ambiguous one lists the candidates.
+/// Rewrites the spellings of earlier releases, and commands that users commonly guess, to the
+/// current commands. Help, completion and the manual show only the current ones.
 final class CommandAliases {
+  /// The aliases, as `TYPED = REPLACEMENT`. They apply in order, each to the result of the ones
+  /// before it.
+  ///
+  /// - `a|b` matches either word. In the replacement, `.` keeps the typed word.
+  /// - A row with a typed option applies only if that option is present, and replaces it. `{}`
+  ///   stands for its value.
+  /// - Any other row adds the options of its replacement, unless they are present.
+  /// - A replacement without command words keeps the typed ones.
+  private static final String TABLE =
+      """
+      # Unix commands and their options. Sizes always have units, so -h is ignored.
+      df|du -h|-sh                       =
+      du|list|volumes                    = volume list
+      df|status|pools                    = pool list
+      ls                                 = volume ls
+      rm                                 = volume rm
+      mv                                 = volume rename
+      create                             = volume create
+      show                               = volume show
+      rename                             = volume rename
+      resize                             = volume resize
+      delete|remove                      = volume delete
+      mount                              = volume mount
+      umount|unmount                     = volume umount
+      attach                             = volume attach
+      detach                             = volume detach
+      snap                               = snapshot
+      snapshots                          = snapshot list
+      rollback                           = snapshot rollback
+      diff                               = snapshot diff
+      policies                           = policy list
+      volume|snapshot|pool|trash|policy|plan|alerts|audit ls -l|-lh = --output=wide
+      volume|snapshot|pool|trash|policy|plan|alerts|audit ls -la|-al|-lah|-alh = --all --output=wide
+      volume|snapshot|pool|trash|policy|plan|alerts|audit ls = . list
+      volume|snapshot|trash|policy rm -f = --yes
+      volume|snapshot rm|remove|destroy  = . delete
+      volume|snapshot unmount            = . umount
+      volume grow|extend                 = volume resize --no-shrink
+      pool grow|resize                   = pool extend
+      trash rm|delete                    = trash purge
+      trash empty                        = trash purge --all
+      policy create                      = policy add
+      policy rm|delete                   = policy remove
+      backup snapshots                   = backup list
+      backup check                       = backup verify
+
+      # Release 0.2.0
+      --host {}                          = --system {}
+      host                               = system
+      serve                              = up --config
+      agent                              = up --config --agent-only
+      clone                              = volume clone
+      trim                               = volume trim --schedule
+      volume copy                        = snapshot copy
+      retention                          = policy
+      grow set --threshold {}            = --auto-extend-at {}
+      grow set --step {}                 = --auto-extend-step {}
+      grow set --maximum {}              = --auto-extend-max {}
+      grow set                           = volume set --auto-extend
+      grow remove                        = volume set --no-auto-extend
+      grow                               = auto-extend
+      pool set --auto-extend-by {}       = --auto-extend-step {}%
+      """;
+
+  private static final String VALUE = "{}";
 
   private CommandAliases() {}
 
-  /// Expands a leading alias and its options.
+  /// Applies the aliases to the arguments of `lumeo`. Those after `--` are left unchanged.
   static List<String> expand(List<String> typed) {
-    var arguments = new ArrayList<>(typed);
-    if (!arguments.isEmpty()) {
-      arguments.addAll(0, command(arguments.removeFirst()));
+    int end = typed.contains("--") ? typed.indexOf("--") : typed.size();
+    var arguments = new ArrayList<>(typed.subList(0, end));
+    for (var row : TABLE.split("\n", -1)) {
+      if (!row.isEmpty() && !row.startsWith("#")) {
+        var sides = row.split("=", 2);
+        apply(Spelling.parse(sides[0]), Spelling.parse(sides[1]), arguments);
+      }
     }
-    if (arguments.size() > 1) {
-      var verb = verb(arguments.getFirst(), arguments.remove(1));
-      arguments.addAll(1, verb);
+    arguments.addAll(typed.subList(end, typed.size()));
+    return arguments;
+  }
+
+  /// One side of a row: command words, followed by options.
+  private record Spelling(List<String> words, List<String> options) {
+    static Spelling parse(String text) {
+      var all = text.isBlank() ? List.<String>of() : List.of(text.strip().split(" ", -1));
+      var words = all.stream().takeWhile(word -> !word.startsWith("-")).toList();
+      return new Spelling(words, all.subList(words.size(), all.size()));
     }
-    if (arguments.size() <= 2 || arguments.equals(typed)) {
-      return arguments;
+  }
+
+  private static void apply(Spelling from, Spelling to, List<String> arguments) {
+    int count = from.words().size();
+    for (int i = 0; i < count; i++) {
+      if (i == arguments.size() || !matches(from.words().get(i), arguments.get(i))) {
+        return;
+      }
     }
-    var alias = command(typed.getFirst()).size() > 1 ? typed.getFirst() : typed.get(1);
-    int end = arguments.contains("--") ? arguments.indexOf("--") : arguments.size();
-    var expanded = new ArrayList<String>();
+    if (from.options().isEmpty()) {
+      var present = arguments.stream().map(argument -> argument.split("=", 2)[0]).toList();
+      arguments.addAll(count, to.options().stream().filter(it -> !present.contains(it)).toList());
+    } else if (!replaceOption(from.options(), to.options(), arguments)) {
+      return;
+    }
+    if (!to.words().isEmpty()) {
+      var words =
+          to.words().stream().map(it -> it.equals(".") ? arguments.getFirst() : it).toList();
+      arguments.subList(0, count).clear();
+      arguments.addAll(0, words);
+    }
+  }
+
+  /// Replaces an option, and returns whether it was present.
+  private static boolean replaceOption(List<String> from, List<String> to, List<String> arguments) {
+    boolean hasValue = from.contains(VALUE);
     for (int i = 0; i < arguments.size(); i++) {
-      expanded.addAll(i < end ? options(alias, arguments.get(i)) : List.of(arguments.get(i)));
+      var typed = arguments.get(i).split("=", hasValue ? 2 : 1);
+      if (!matches(from.getFirst(), typed[0])) {
+        continue;
+      }
+      arguments.remove(i);
+      if (!hasValue) {
+        arguments.addAll(i, to);
+      } else if (typed.length == 2) {
+        arguments.add(i, to.getFirst() + "=" + to.getLast().replace(VALUE, typed[1]));
+      } else {
+        if (i < arguments.size()) {
+          arguments.set(i, to.getLast().replace(VALUE, arguments.get(i)));
+        }
+        arguments.add(i, to.getFirst());
+      }
+      return true;
     }
-    return expanded;
+    return false;
   }
 
-  /// Translates the familiar options of the Unix command with the same name. Sizes always have
-  /// units, so `-h` is ignored; `ls -h` alone still prints help.
-  private static List<String> options(String alias, String word) {
-    return switch (alias + " " + word) {
-      case "ls -l", "ls -lh" -> List.of("--output=wide");
-      case "ls -la", "ls -al", "ls -lah", "ls -alh" -> List.of("--all", "--output=wide");
-      case "df -h", "du -h", "du -sh" -> List.of();
-      case "rm -f" -> List.of("--yes");
-      default -> List.of(word);
-    };
-  }
-
-  private static List<String> command(String word) {
-    return switch (word) {
-      case "ls", "list", "du", "volumes" -> List.of("volume", "list");
-      case "df", "status", "pools" -> List.of("pool", "list");
-      case "rm", "delete", "remove" -> List.of("volume", "delete");
-      case "mv" -> List.of("volume", "rename");
-      case "unmount" -> List.of("volume", "umount");
-      case "create", "show", "rename", "resize", "mount", "umount", "attach", "detach" ->
-          List.of("volume", word);
-      case "snap" -> List.of("snapshot");
-      case "snapshots" -> List.of("snapshot", "list");
-      case "rollback" -> List.of("snapshot", "rollback");
-      case "policies" -> List.of("policy", "list");
-      default -> List.of(word);
-    };
-  }
-
-  private static List<String> verb(String command, String word) {
-    return switch (command + " " + word) {
-      case "volume ls",
-          "snapshot ls",
-          "pool ls",
-          "trash ls",
-          "policy ls",
-          "plan ls",
-          "alerts ls",
-          "audit ls" ->
-          List.of("list");
-      case "volume rm", "volume remove", "snapshot rm", "snapshot remove" -> List.of("delete");
-      case "volume unmount", "snapshot unmount" -> List.of("umount");
-      case "volume grow", "volume extend" -> List.of("resize", "--no-shrink");
-      case "pool grow", "pool resize" -> List.of("extend");
-      case "trash rm", "trash delete" -> List.of("purge");
-      case "trash empty" -> List.of("purge", "--all");
-      case "policy create" -> List.of("add");
-      case "policy rm", "policy delete" -> List.of("remove");
-      default -> List.of(word);
-    };
+  private static boolean matches(String alternatives, String word) {
+    return List.of(alternatives.split("\\|", -1)).contains(word);
   }
 
   /// Suggests commands for an unknown one.
   ///
   /// @param parent the preceding command, such as `lumeo lvm volume`
   static Optional<String> hint(String parent, String word) {
-    if (parent.equals("lumeo grow")) {
-      return Optional.of("'lumeo volume resize' grows a volume, 'lumeo pool extend' grows a pool");
+    if (parent.equals("lumeo auto-extend")) {
+      return Optional.of(
+          "'lumeo volume resize' grows a volume, 'lumeo pool extend' grows a pool, 'lumeo volume set --auto-extend' sets a rule");
     }
 
-    if ((parent + " " + word).matches("lumeo (hosts|host (list|ls))")) {
+    if ((parent + " " + word).matches("lumeo (hosts|systems|system (list|ls))")) {
       return Optional.of("'lumeo pool list' lists the pools of all systems");
     }
     return Optional.ofNullable(
@@ -103,15 +167,16 @@ final class CommandAliases {
           case "restore", "recover", "undo" ->
               "'lumeo snapshot restore' restores files or a volume from a snapshot, 'lumeo"
                   + " snapshot rollback' reverts a volume, 'lumeo trash restore' undoes a"
-                  + " deletion";
+                  + " deletion, 'lumeo backup restore' restores from a backup";
           case "extend", "expand" ->
               "'lumeo volume resize' grows a volume, 'lumeo pool extend' grows a pool";
           case "move", "migrate" -> "'lumeo migration start' moves a volume to another pool";
           case "schedule", "cron" -> "'lumeo policy add' schedules snapshots";
           case "start", "init" -> "'lumeo up' creates a pool and serves it";
           case "stop", "down" -> "Ctrl-C or SIGTERM stops 'lumeo up'";
+          case "scrub" -> "'lumeo pool scrub' finds damaged data, and repairs it from backups";
           case "check", "fsck", "health" ->
-              "'lumeo doctor' checks a host, 'lumeo pool check' checks a pool's metadata,"
+              "'lumeo doctor' checks a system, 'lumeo pool check' checks a pool's metadata,"
                   + " 'lumeo volume attach' gives a device for fsck";
           default -> null;
         });

@@ -15,23 +15,26 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
 
-/// Lays out the `--help` output: top-level commands grouped by topic, and examples at the end.
+/// Lays out the `--help` output: the list of top-level commands, and examples at the end.
 /// Stateless.
 public final class HelpLayout {
   private static final String EXAMPLES_SECTION = "examples";
 
   private record Topic(String heading, String commands) {}
 
+  /// The commands that `lumeo --help` lists, which must fit on a screen of 80 by 24 characters.
+  private static final Topic EVERYDAY =
+      new Topic(
+          "Everyday commands", "up volume snapshot backup policy trash pool doctor login cluster");
+
   private static final List<Topic> TOPICS =
       List.of(
-          new Topic("Volumes", "up volume snapshot clone pool migration"),
-          new Topic("Protection", "policy retention backup trash"),
-          new Topic("Monitoring", "doctor host alerts channel forecast report audit"),
+          new Topic("Volumes", "up volume snapshot pool auto-extend migration"),
+          new Topic("Protection", "policy backup trash"),
+          new Topic("Monitoring", "doctor login system alerts channel forecast report audit"),
           new Topic("Cluster", "cluster client access-key"),
           new Topic("Containers", "csi docker-plugin snapshotter"),
-          new Topic(
-              "Administration",
-              "serve service login config agent helper lvm grow trim tune plan state completion help"));
+          new Topic("Administration", "service config helper lvm tune plan state completion help"));
 
   private static final Set<String> COMMON_OPTIONS =
       Set.of("--dir", "--config", "--state", "--output", "--dry-run", "--yes", "--debug", "--help");
@@ -49,14 +52,14 @@ public final class HelpLayout {
             && COMMON_MIXINS.contains(field.getDeclaringClass()));
   }
 
-  /// Returns up to two example command lines for a command or a group of commands.
+  /// Returns a few example command lines for a command or a group of commands.
   public static List<String> examples(CommandSpec command) {
     var prefix = command.qualifiedName(" ") + " ";
     try (var file = Objects.requireNonNull(HelpLayout.class.getResourceAsStream("examples.txt"))) {
       return new String(file.readAllBytes(), StandardCharsets.UTF_8)
           .lines()
           .filter(line -> (line + " ").startsWith(prefix))
-          .limit(2)
+          .limit(command.parent() == null ? 4 : 2)
           .toList();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -68,9 +71,25 @@ public final class HelpLayout {
     addHelp(root);
     root.getCommandSpec()
         .usageMessage()
-        .commandListHeading("")
+        .sectionKeys(
+            List.of(
+                UsageMessageSpec.SECTION_KEY_SYNOPSIS_HEADING,
+                UsageMessageSpec.SECTION_KEY_SYNOPSIS,
+                UsageMessageSpec.SECTION_KEY_DESCRIPTION,
+                UsageMessageSpec.SECTION_KEY_COMMAND_LIST,
+                UsageMessageSpec.SECTION_KEY_FOOTER,
+                EXAMPLES_SECTION))
         .sectionMap()
-        .put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, HelpLayout::formatTopics);
+        .put(
+            UsageMessageSpec.SECTION_KEY_COMMAND_LIST,
+            help -> formatTopics(help, List.of(EVERYDAY)));
+  }
+
+  /// Lists all top-level commands by topic, and the options of the root command.
+  static String formatAllCommands(CommandLine root) {
+    var help = root.getHelp();
+    return "%s%nOptions:%n%s"
+        .formatted(formatTopics(help, TOPICS).stripLeading(), help.optionList());
   }
 
   private static void addHelp(CommandLine command) {
@@ -105,9 +124,9 @@ public final class HelpLayout {
     return own.isEmpty() ? common : "%s%nCommon options:%n%s".formatted(own, common);
   }
 
-  private static String formatTopics(Help help) {
+  private static String formatTopics(Help help, List<Topic> topics) {
     var text = new StringBuilder();
-    for (var topic : TOPICS) {
+    for (var topic : topics) {
       text.append("%n%s:%n".formatted(topic.heading()));
       for (var name : topic.commands().split(" ", -1)) {
         var command = help.subcommands().get(name);

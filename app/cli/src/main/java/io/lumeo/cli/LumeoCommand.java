@@ -42,17 +42,10 @@ import picocli.CommandLine.UnmatchedArgumentException;
 /// The root command `lumeo`, and its error reporting.
 @Command(
     name = "lumeo",
-    description =
-        "Manage thin volumes, snapshots and backups on pools, LVM, Ceph and LumeoFS clusters.",
+    description = "Manage thin volumes, snapshots and backups on pools, LVM, Ceph and LumeoFS.",
     versionProvider = LumeoCommand.VersionProvider.class,
     synopsisSubcommandLabel = "COMMAND",
-    footer = {
-      "",
-      "Sizes: 10G or 10GiB, 512MiB, 1.5T, 64K, plain bytes, 4096s for sectors; units are powers of"
-          + " 1024.",
-      "Aliases: ls, df, status, create, rm, mount, umount.",
-      "Run 'lumeo help COMMAND' for options and examples, or 'lumeo help exit-codes'."
-    })
+    footer = {"", "Run 'lumeo help all' for the other commands, 'lumeo help COMMAND' for options."})
 public final class LumeoCommand {
   private static final int USAGE_WIDTH = 100;
   private static final String COMPLETION = "completion";
@@ -97,7 +90,8 @@ public final class LumeoCommand {
   }
 
   private static boolean isHelpTopic(String... typed) {
-    return typed.length > 1 && Set.of(HelpCommand.EXIT_CODES, "--help", "-h").contains(typed[1]);
+    return typed.length > 1
+        && Set.of(HelpCommand.ALL, HelpCommand.EXIT_CODES, "--help", "-h").contains(typed[1]);
   }
 
   /// Runs a command line and returns its exit code.
@@ -115,10 +109,11 @@ public final class LumeoCommand {
       CliConsole console, List<SubcommandDefinition> more, String... arguments) {
     var lumeo = new LumeoCommand(console);
     var line = new CommandLine(lumeo);
-    var entries = Stream.concat(more.stream(), builtIn(console)).toList();
+    var entries = Stream.concat(more.stream(), builtIn(console, line)).toList();
     var called = called(entries, arguments);
     // If the first argument is a command, the other commands are never listed or suggested.
-    boolean alone = !called.isEmpty() && !called.equals(COMPLETION) && called.equals(arguments[0]);
+    boolean alone =
+        !List.of("", COMPLETION, HelpCommand.NAME).contains(called) && called.equals(arguments[0]);
     var rest = alone ? List.of(arguments).subList(1, arguments.length) : List.<String>of();
     var verb = rest.isEmpty() ? "" : called + " " + rest.getFirst();
     for (var entry : entries) {
@@ -194,16 +189,16 @@ public final class LumeoCommand {
         .orElse("");
   }
 
-  private static Stream<SubcommandDefinition> builtIn(CliConsole console) {
+  private static Stream<SubcommandDefinition> builtIn(CliConsole console, CommandLine root) {
     return Stream.of(
         new SubcommandDefinition(
             COMPLETION,
             "Print a completion script for bash, zsh or fish.",
             () -> new CompletionCommand(console)),
         new SubcommandDefinition(
-            "help",
-            "Show the help of a command, or the exit codes.",
-            () -> new HelpCommand(console)));
+            HelpCommand.NAME,
+            "Show the help of a command, all commands, or the exit codes.",
+            () -> new HelpCommand(console, root)));
   }
 
   private IParameterExceptionHandler usageErrorHandler() {

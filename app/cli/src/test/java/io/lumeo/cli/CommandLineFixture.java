@@ -71,14 +71,7 @@ public final class CommandLineFixture {
             new PrintWriter(err),
             () -> answer != null,
             "lumeo");
-    var entries =
-        CliCommandRegistry.entries(
-            withoutLvm(),
-            console,
-            StopSignal.NEVER,
-            _ -> {
-              throw new AssertionError("no agent is started here");
-            });
+    var entries = CliCommandRegistry.entries(withoutLvm(), console, StopSignal.NEVER);
     var exitCode = LumeoCommand.commandLine(console, entries, arguments).execute(arguments);
     return new Outcome(exitCode, out.toString(), err.toString());
   }

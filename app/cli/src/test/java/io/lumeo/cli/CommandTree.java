@@ -32,14 +32,7 @@ final class CommandTree {
             () -> false,
             "lumeo");
     var environment = new HostFixture(directory, HostFixture.example()).processEnvironment();
-    entries =
-        CliCommandRegistry.entries(
-            environment,
-            console,
-            StopSignal.NEVER,
-            state -> {
-              throw new AssertionError("no agent is started here");
-            });
+    entries = CliCommandRegistry.entries(environment, console, StopSignal.NEVER);
     // Only the completion command instantiates all subcommands.
     root = LumeoCommand.commandLine(console, entries, "completion");
   }
@@ -65,7 +58,7 @@ final class CommandTree {
     commands.retainAll(having("--catalog"));
     commands.removeIf(command ->
         command.matches(
-            "(backup|lvm|plan|host) .*|forecast|\\w+ copy|snapshot (compare|diff|hold|release|restore|verify)"));
+            "(backup|lvm|plan|system) .*|forecast|\\w+ copy|snapshot (compare|diff|hold|release|restore|verify)"));
     return commands;
   }
 

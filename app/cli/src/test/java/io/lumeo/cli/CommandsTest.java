@@ -658,7 +658,7 @@ class CommandsTest {
     for (var group : List.of(new String[] {}, new String[] {"volume"})) {
       var asked = bare(group);
       assertThat(asked.exitCode()).isEqualTo(2);
-      assertThat(asked.err()).startsWith("Usage: lumeo ").contains("\n  clone ");
+      assertThat(asked.err()).startsWith("Usage: lumeo ").contains("\n  snapshot ");
     }
   }
 
@@ -740,7 +740,8 @@ class CommandsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "pool", "volume", "snapshot", "clone", "completion", "pool create"})
+  @ValueSource(
+      strings = {"", "pool", "volume", "snapshot", "volume clone", "completion", "pool create"})
   void everyLevelHasHelp(String command) {
     var words = (command + " --help").strip().split(" ");
 

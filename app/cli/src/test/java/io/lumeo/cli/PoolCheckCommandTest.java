@@ -2,7 +2,6 @@ package io.lumeo.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.agent.monitoring.AgentMonitoring;
 import io.lumeo.cli.CommandLineFixture.Outcome;
 import io.lumeo.cli.operations.CliCommandRegistry;
 import io.lumeo.service.StopSignal;
@@ -264,9 +263,7 @@ class PoolCheckCommandTest {
     var err = new StringWriter();
 
     var console = console(closed, err);
-    var entries =
-        CliCommandRegistry.entries(
-            ProcessEnvironment.real(), console, StopSignal.NEVER, AgentMonitoring.factory("1"));
+    var entries = CliCommandRegistry.entries(ProcessEnvironment.real(), console, StopSignal.NEVER);
 
     assertThat(LumeoCommand.run(console, entries, "pool", "dump", "" + metadata.path()))
         .isEqualTo(1);

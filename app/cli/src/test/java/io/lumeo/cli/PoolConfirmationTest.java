@@ -48,7 +48,6 @@ class PoolConfirmationTest {
   /// A dry-run invocation of each command on the test pool.
   private static final Map<String, String> DRY =
       Map.ofEntries(
-          Map.entry("clone", "s c"),
           Map.entry("pool clear-errors", ""),
           Map.entry("pool move", "%s-moved"),
           Map.entry("pool create", "--data-size 64M"),

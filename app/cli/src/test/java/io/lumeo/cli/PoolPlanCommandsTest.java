@@ -160,7 +160,7 @@ class PoolPlanCommandsTest {
         "snapshot delete n --now --yes");
     assertCommands(
         new Change.CreateClone(uuid("s"), "c", true, tags()),
-        "clone s c",
+        "volume clone s c",
         "volume delete c --now --yes");
     assertCommands(
         new Change.ExtendVolume(uuid("v"), 2 * MIB, FileSystemResize.LEAVE),

@@ -15,8 +15,8 @@ final class ListenOptions {
       names = "--nbd",
       paramLabel = "WHERE",
       description = {
-        "Where to serve NBD: 'none', 'unix' (default; a socket that only its owner can"
-            + " use), or that socket plus a TCP address such as "
+        "Where to serve NBD: 'none', 'unix' (default; a socket for the owner and"
+            + " for granted users), or that socket plus a TCP address such as "
             + ServerOptions.NBD_ADDRESS
             + ".",
         "On loopback, every local user can read and write the volumes. Any other address requires TLS and a grant; see 'lumeo volume grant'."

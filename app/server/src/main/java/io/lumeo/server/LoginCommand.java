@@ -65,7 +65,7 @@ final class LoginCommand implements Callable<Integer> {
     return Files.exists(dir) ? "start its server" : "create a pool with 'lumeo up'";
   }
 
-  /// `lumeo serve` keeps its token with its pool, or with its state if it serves no pool.
+  /// `lumeo up --config` keeps its token with its pool, or with its state if it serves no pool.
   private Path defaultDirectory() throws IOException {
     var pool = PoolDirectoryLocator.defaultDirectory(environment.variables());
     var file = ConfigurationFile.of(null, environment);

@@ -1,7 +1,5 @@
 package io.lumeo.server;
 
-import io.lumeo.agent.monitoring.AgentMonitoring;
-import io.lumeo.cli.BuildVersion;
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
@@ -57,17 +55,13 @@ public final class Main {
     var up =
         new SubcommandDefinition(
             "up",
-            "Serve a pool over NBD and REST, creating it if needed.",
+            "Run the server, creating its pool if needed.",
             () -> new UpCommand(environment, console, stop));
-    var serve =
-        new SubcommandDefinition(
-            "serve",
-            "Run the server: agent, REST API, web console and NBD.",
-            () -> new ServeCommand(environment, console, stop));
+
     var service =
         new SubcommandDefinition(
             "service",
-            "Run a pool's server as a systemd service.",
+            "Install the server as a systemd service, which starts at boot.",
             () -> new SystemServiceCommands(environment, console));
     var login =
         new SubcommandDefinition(
@@ -75,9 +69,8 @@ public final class Main {
             "Print a one-time login link for the web console.",
             () -> new LoginCommand(environment, console));
     return Stream.of(
-            List.of(up, serve, service, login),
-            CliCommandRegistry.entries(
-                environment, console, stop, AgentMonitoring.factory(BuildVersion.current())),
+            List.of(up, service, login),
+            CliCommandRegistry.entries(environment, console, stop),
             PluginCommands.entries(new CliSession(environment, console, stop)),
             clusterProcesses(environment, console, stop))
         .flatMap(List::stream)

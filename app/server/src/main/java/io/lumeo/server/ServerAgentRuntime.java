@@ -126,7 +126,7 @@ public final class ServerAgentRuntime implements Closeable {
     var other = StateDatabase.ownerPid(configuration.stateLocation(secrets));
     if (other.isPresent()) {
       throw new StorageException.Busy(
-          "the hosts of %s are already managed by process %d; stop that process first"
+          "the systems of %s are already managed by process %d; stop that process first"
               .formatted(file, other.getAsLong()));
     }
     var events = new ServerEventBus();
@@ -288,6 +288,11 @@ public final class ServerAgentRuntime implements Closeable {
   /// Starts managing the hosts.
   void start() {
     agent.start();
+  }
+
+  /// See [EmbeddedAgent#awaitTermination].
+  void awaitTermination() throws IOException, InterruptedException {
+    agent.awaitTermination();
   }
 
   /// Waits for running operations to finish.

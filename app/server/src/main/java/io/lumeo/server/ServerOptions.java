@@ -119,7 +119,7 @@ public record ServerOptions(
       throw new StorageException.Unsupported(
           "cannot serve %s on %s without TLS; listen on 127.0.0.1,"
                   .formatted(what, address.getAddress().getHostAddress())
-              + " or give 'lumeo serve' a certificate");
+              + " or configure a certificate for 'lumeo up --config'");
     }
   }
 

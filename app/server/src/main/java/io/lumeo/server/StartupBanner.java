@@ -9,6 +9,7 @@ import io.lumeo.thin.volume.ThinVolume;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -42,6 +43,30 @@ final class StartupBanner {
         + tcpWarning()
         + (volume.isPresent() ? tryNext(volume.get()) : noVolumeHint())
         + "\nCtrl-C stops the server.";
+  }
+
+  /// Lists the addresses of a server that was started from a configuration.
+  ///
+  /// @param names the server's host names; the first replaces a wildcard address
+  static String addresses(LumeoServer server, List<String> names) {
+    var url =
+        server
+            .remoteAddress()
+            .map(open ->
+                open.getAddress().isAnyLocalAddress() && !names.isEmpty()
+                    ? "https://%s:%d".formatted(names.getFirst(), open.getPort())
+                    : "https://" + SocketAddressFormatter.format(open))
+            .orElseGet(() -> "http://" + SocketAddressFormatter.format(server.restAddress()));
+    var lines = new ArrayList<>(List.of("the console and the API: " + url));
+    server
+        .initialLoginLink()
+        .ifPresent(link -> lines.add("one-time login link, valid for ten minutes: " + url + link));
+    server.nbdSocket().ifPresent(socket -> lines.add("volumes over NBD: " + socket));
+    server
+        .nbdAddress()
+        .ifPresent(
+            address -> lines.add("volumes over NBD: " + SocketAddressFormatter.format(address)));
+    return String.join("\n", lines);
   }
 
   private String pool(ThinPoolView pool) {

@@ -8,24 +8,47 @@ import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.PoolFileOptions;
 import io.lumeo.cli.PoolLocationOptions;
 import io.lumeo.cli.pools.PoolFormatOptions;
+import io.lumeo.configuration.settings.ServerSettings;
 import io.lumeo.host.HostDaemon;
 import io.lumeo.service.StopSignal;
+import io.lumeo.service.client.RunningServerInfo;
+import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.environment.PoolDirectoryLocator;
 import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.thin.volume.PoolFiles;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /// `lumeo up`: the server in the foreground, until Ctrl-C or SIGTERM.
-@Command(name = "up")
+@Command(
+    name = "up",
+    description =
+        "The server exports the volumes over NBD, runs policies and monitoring, and serves the API and the web console.",
+    footer = {
+      "",
+      "SIGHUP reloads the configuration; an invalid one is rejected, and changes under 'server' require a restart. SIGTERM and Ctrl-C stop the server after its running operations. To start it at every boot, see 'lumeo service install'."
+    })
 final class UpCommand implements Callable<Integer> {
+  private static final Duration AGENT_HEAP_CHECK_INTERVAL = Duration.ofSeconds(15);
   private static final Path UNNAMED = Path.of("");
+
+  /// All other options describe a pool or a listener, as a configuration file does.
+  private static final Set<String> ALLOWED_WITH_CONFIG =
+      Set.of("--config", "--agent-only", "--verbose", "--debug");
 
   private final ProcessEnvironment environment;
   private final CliConsole console;
@@ -33,6 +56,22 @@ final class UpCommand implements Callable<Integer> {
 
   @Parameters(paramLabel = "DIR", arity = "0..1", description = PoolLocationOptions.DIRECTORY)
   private Path directory = UNNAMED;
+
+  @Option(
+      names = "--config",
+      paramLabel = "FILE",
+      arity = "0..1",
+      fallbackValue = "",
+      description =
+          "Take the pool, the addresses and the systems to manage from a configuration instead of DIR (default FILE: $LUMEO_CONFIG, else /etc/lumeo/lumeo.yaml).")
+  private @Nullable String configuration;
+
+  @Option(
+      names = "--agent-only",
+      description = "With --config: run only policies and monitoring, without NBD, API or console.")
+  private boolean agentOnly;
+
+  @Spec private CommandSpec spec = CommandSpec.create();
 
   @Mixin private PoolFileOptions fileOptions = new PoolFileOptions();
 
@@ -69,28 +108,122 @@ final class UpCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws IOException {
+  public Integer call() throws IOException, InterruptedException {
+    if (configuration == null && !agentOnly) {
+      serveDirectory();
+      return ExitCode.OK.code();
+    }
+    rejectPoolOptions();
+    var file =
+        ConfigurationFile.of(
+            configuration == null || configuration.isEmpty() ? null : Path.of(configuration),
+            environment);
+    if (agentOnly) {
+      runAgent(file);
+    } else {
+      serveConfiguration(file);
+    }
+    return ExitCode.OK.code();
+  }
+
+  private void serveDirectory() throws IOException {
     if (directory.equals(UNNAMED)) {
       directory = PoolDirectoryLocator.defaultDirectory(environment.variables());
     }
     PoolDirectoryLocator.rejectCluster(directory);
     try (var log = verbose ? null : ServerLogFile.begin(directory);
-        var server = LumeoServer.start(options(), this::openOperations);
-        var _ = HeapTrimmer.start(LumeoServer.HEAP_CHECK_INTERVAL)) {
-      stop.arm(); // a signal may follow the first output immediately
-      HostDaemon.startIfNeeded();
+        var server = LumeoServer.start(options(), this::openOperations)) {
       if (log != null) {
         open(log);
       }
+      serveUntilStopped(server, new StartupBanner(server, directory, console.command()).text());
+    }
+    print("stopped: the pool is committed and closed");
+  }
+
+  private void serveConfiguration(ConfigurationFile file) throws IOException {
+    var read = file.read();
+    var settings = read.server();
+    ServerAgentRuntime.Factory operations =
+        pool -> {
+          var path = pool.map(served -> served.currentPathOf(file.path())).orElse(file.path());
+          return Optional.of(
+              ServerAgentRuntime.open(path, new ConfigurationFile(path).read(), environment, pool)
+                  .allowRemoteAccess());
+        };
+    // Local commands use a separate loopback listener without TLS.
+    var rest =
+        ServerOptions.address(
+            settings.tls().isPresent() ? "127.0.0.1:0" : settings.listen().toString());
+    try (var server =
+        settings.pool().isPresent()
+            ? LumeoServer.start(
+                configuredOptions(settings.pool().get(), settings.names(), rest), operations)
+            : LumeoServer.start(read.state(), rest, operations)) {
+      serveUntilStopped(server, StartupBanner.addresses(server, settings.names()));
+    }
+    print("stopped");
+  }
+
+  private void serveUntilStopped(LumeoServer server, String banner) throws IOException {
+    try (var _ = HeapTrimmer.start(LumeoServer.HEAP_CHECK_INTERVAL)) {
+      stop.arm(); // a signal may follow the first output immediately
+      HostDaemon.startIfNeeded();
       server.warnings().forEach(console::warn);
-      console.out().println(new StartupBanner(server, directory, console.command()).text());
-      console.out().flush();
+      print(banner);
       server.startManagement();
       stop.await();
       print("stopping: finishing requests in flight");
     }
-    print("stopped: the pool is committed and closed");
-    return ExitCode.OK.code();
+  }
+
+  /// Runs the server's agent alone. No volume depends on this process, so it ends if the agent
+  /// fails.
+  private void runAgent(ConfigurationFile file) throws IOException, InterruptedException {
+    try (var agent =
+            ServerAgentRuntime.open(file.path(), file.read(), environment, Optional.empty());
+        var _ = HeapTrimmer.start(AGENT_HEAP_CHECK_INTERVAL)) {
+      stop.arm();
+      agent.warning().ifPresent(console::warn);
+      print("managing the systems of " + file.path());
+      agent.start();
+      Thread.startVirtualThread(() -> {
+        stop.await();
+        agent.stop();
+      });
+      agent.awaitTermination();
+    }
+  }
+
+  private void rejectPoolOptions() throws StorageException {
+    for (var given : spec.commandLine().getParseResult().matchedArgs()) {
+      var name = given instanceof OptionSpec option ? option.longestName() : given.paramLabel();
+      if (!ALLOWED_WITH_CONFIG.contains(name)) {
+        throw new StorageException.InvalidArgument(
+            "%s cannot be combined with --config; set the pool and the addresses under 'server' in the configuration"
+                .formatted(name));
+      }
+    }
+  }
+
+  private static ServerOptions configuredOptions(
+      ServerSettings.ServedPool pool, List<String> names, InetSocketAddress rest)
+      throws IOException {
+    var socket = pool.socket().orElse(pool.directory().resolve(RunningServerInfo.SOCKET));
+    return new ServerOptions(
+        pool.directory(),
+        PoolFiles.in(pool.directory()),
+        new PoolFormatOptions(),
+        ServerOptions.FIRST_VOLUME,
+        ServerOptions.FIRST_VOLUME_BYTES,
+        switch (pool.nbd()) {
+          case ServerSettings.NoNbd() -> new NbdListeners(null, null);
+          case ServerSettings.UnixNbd() -> new NbdListeners(socket, null);
+          case ServerSettings.TcpNbd(var address) ->
+              new NbdListeners(socket, ServerOptions.address(address.toString())).withNames(names);
+        },
+        rest,
+        true);
   }
 
   /// The pool is served whether the log has a file or not.

@@ -14,7 +14,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/// Tests the `lumeo agent` process: startup, signal handling and exclusion of a second instance.
+/// Tests the `lumeo up --agent-only` process: startup, signal handling and exclusion of a second
+/// instance.
 @Execution(ExecutionMode.CONCURRENT)
 class AgentIT {
   private static final int SECONDS = (int) TestTimeouts.HANG.toSeconds();
@@ -44,7 +45,7 @@ class AgentIT {
     try (var agent = LumeoProcess.agent(file, directory.resolve("agent.log"), Map.of())) {
       awaitRecord("agent.start", agent);
 
-      var second = LumeoProcess.run("agent", "--config", file.toString());
+      var second = LumeoProcess.run("up", "--agent-only", "--config", file.toString());
       assertThat(second.exitCode()).as(second.output()).isEqualTo(7);
       assertThat(second.output()).contains("process " + agent.pid());
 
@@ -96,7 +97,7 @@ class AgentIT {
       try (var agent =
           LumeoProcess.agent(write("15s"), directory.resolve("agent.log"), variables)) {
         var from = agent.pid() + " ";
-        assertThat(next(heard)).isEqualTo(from + "READY=1 STATUS=managing 0 hosts");
+        assertThat(next(heard)).isEqualTo(from + "READY=1 STATUS=managing 0 systems");
         assertThat(next(heard)).isEqualTo(from + "WATCHDOG=1");
         assertThat(next(heard)).as("again in time").isEqualTo(from + "WATCHDOG=1");
         assertThat(agent.signal("TERM")).as(agent.log()).isZero();

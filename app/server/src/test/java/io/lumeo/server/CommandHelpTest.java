@@ -6,11 +6,21 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.HelpLayout;
 import io.lumeo.cli.LumeoCommand;
+import io.lumeo.service.StopSignal;
 import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.testing.Slow;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.Reader;
+import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
 import java.util.stream.Stream;
+import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
 
 /// Checks the `--help` output of every command.
@@ -20,8 +30,76 @@ class CommandHelpTest {
   private final CommandLine root = commandLine("completion");
 
   @Test
-  void theRootHelpListsEveryCommandUnderATopic() {
-    var help = root.getUsageMessage();
+  void theRootHelpFitsOneScreen() {
+    assertThat(output("--help").lines())
+        .hasSizeLessThan(24)
+        .allSatisfy(line -> assertThat(line).hasSizeLessThanOrEqualTo(80))
+        .anyMatch(line -> line.contains("lumeo help all"));
+  }
+
+  /// Each line of the resource is a command of release 0.2.0 and its options. `=` marks a value.
+  @Test
+  void everyReleasedCommandAndOptionIsStillAccepted() throws IOException {
+    var softly = new SoftAssertions();
+    try (var released = CommandHelpTest.class.getResourceAsStream("/released-commands.txt")) {
+      for (var line :
+          new String(released.readAllBytes(), StandardCharsets.UTF_8).lines().toList()) {
+        var parts = line.split(": ", 2);
+        for (var option : parts[1].split(" ", -1)) {
+          var typed = parts[0] + " " + option;
+          softly
+              .assertThat(exists(LumeoCommand.expandArguments(typed.split(" ", -1))))
+              .as(typed)
+              .isTrue();
+        }
+      }
+    }
+    softly.assertAll();
+  }
+
+  private boolean exists(String... arguments) {
+    var command = root;
+    for (var word : arguments) {
+      if (command.getSubcommands().containsKey(word)) {
+        command = command.getSubcommands().get(word);
+        continue;
+      }
+      var option = command.getCommandSpec().optionsMap().get(word.replaceFirst("=.*", ""));
+      if (option == null || (word.contains("=") && option.arity().max() == 0)) {
+        return false;
+      }
+    }
+    return command.getSubcommands().isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          serve                                 | up --config
+          serve --config=a.yaml                 | up --config=a.yaml
+          agent --config a.yaml                 | up --agent-only --config a.yaml
+          trim -n weekly --host db1             | volume trim --schedule -n weekly --system db1
+          grow set v --step=1G                  | volume set --auto-extend v --auto-extend-step=1G
+          pool set --auto-extend-by 5           | pool set --auto-extend-step 5%
+          snap ls -l                            | snapshot list --output=wide
+          migration finish v -- stop --host db1 | migration finish v -- stop --host db1
+          volume create host 1G                 | volume create host 1G
+          """)
+  void aliasesKeepTheirArguments(String typed, String current) {
+    assertThat(LumeoCommand.expandArguments(typed.split(" "))).containsExactly(current.split(" "));
+  }
+
+  @Test
+  void aConfigurationExcludesThePoolOptions() {
+    assertThat(output("up", "demo", "--config", "a.yaml")).contains("DIR cannot be combined");
+    assertThat(output("up", "--config", "--rest", "0")).contains("--rest cannot be combined");
+  }
+
+  @Test
+  void helpAllListsEveryCommandUnderATopic() {
+    var help = output("help", "all");
 
     assertThat(help)
         .containsSubsequence(
@@ -39,7 +117,7 @@ class CommandHelpTest {
             .getLast();
 
     assertThat(create.getUsageMessage())
-        .containsSubsequence("Options:", "--tag", "Common options:", "--dir", "--host", "--help");
+        .containsSubsequence("Options:", "--tag", "Common options:", "--dir", "--system", "--help");
   }
 
   @Test
@@ -80,5 +158,18 @@ class CommandHelpTest {
     return Stream.concat(
         Stream.of(command),
         command.getSubcommands().values().stream().flatMap(CommandHelpTest::withSubcommands));
+  }
+
+  private static String output(String... typed) {
+    var text = new StringWriter();
+    var writer = new PrintWriter(text);
+    var console =
+        new CliConsole(
+            new BufferedReader(Reader.nullReader()), writer, writer, () -> false, "lumeo");
+    LumeoCommand.run(
+        console,
+        Main.entries(ProcessEnvironment.real(), console, StopSignal.NEVER),
+        LumeoCommand.expandArguments(typed));
+    return text.toString();
   }
 }

@@ -223,7 +223,7 @@ class FullStateDiskIT {
           server: {listen: '127.0.0.1:0', pool: {directory: %1$s/pool}}
           """
               .formatted(directory));
-      assertThat(lumeo("serve --config DIR/serve.yaml"))
+      assertThat(lumeo("up --config DIR/serve.yaml"))
           .contains("disk/state is full", "volumes over NBD");
     }
   }

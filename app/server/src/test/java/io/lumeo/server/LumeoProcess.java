@@ -81,23 +81,23 @@ final class LumeoProcess implements AutoCloseable {
   /// @param variables additional environment variables
   static LumeoProcess agent(Path configuration, Path log, Map<String, String> variables)
       throws Exception {
-    var command = command(List.of("agent", "--config", configuration.toString()));
+    var command = command(List.of("up", "--agent-only", "--config", configuration.toString()));
     command.environment().putAll(variables);
     var process = command.redirectOutput(log.toFile()).start();
     return new LumeoProcess(process, log.resolveSibling("."), log);
   }
 
-  /// Starts `lumeo serve` and waits until it is ready.
+  /// Starts `lumeo up --config` and waits until it is ready.
   static LumeoProcess serve(Path configuration, Path log, Map<String, String> variables)
       throws Exception {
-    var command = command(List.of("serve", "--config", configuration.toString()));
+    var command = command(List.of("up", "--config", configuration.toString()));
     command.environment().putAll(variables);
     return serving(command, log);
   }
 
-  /// Starts `lumeo serve` with LVM commands delegated to a root helper.
+  /// Starts `lumeo up --config` with LVM commands delegated to a root helper.
   static LumeoProcess helped(Path configuration, Path log, Path helper) throws Exception {
-    var arguments = List.of("serve", "--config", configuration.toString());
+    var arguments = List.of("up", "--config", configuration.toString());
     var command = command(MainWithRootHelper.class, arguments);
     command.environment().put(MainWithRootHelper.HELPER, helper.toString());
     return serving(command, log);

@@ -38,7 +38,7 @@ final class ManPage {
 
   /// Daemons are in section 8.
   private static int section(String command) {
-    return command.matches("(lumeo-)?(agent|helper|csi|docker-plugin|snapshotter)") ? 8 : 1;
+    return command.matches("(lumeo-)?(helper|csi|docker-plugin|snapshotter)") ? 8 : 1;
   }
 
   /// Generates the configuration page from its JSON Schema.
@@ -62,7 +62,7 @@ final class ManPage {
     page.head("FILES");
     page.item("/etc/lumeo/lumeo.yaml, /etc/lumeo/conf.d/*.yaml", "The default locations.");
     page.head("SEE ALSO");
-    page.raw(".BR lumeo\\-config (1),\n.BR lumeo\\-agent (8)\n");
+    page.raw(".BR lumeo\\-config (1),\n.BR lumeo\\-up (1)\n");
     return page.text.toString();
   }
 
@@ -104,6 +104,7 @@ final class ManPage {
     page.begin("lumeo", 1, "manage thin volumes, snapshots and backups");
     page.synopsis(lumeo);
     page.head("DESCRIPTION");
+    page.paragraph(String.join(" ", lines(lumeo.getCommandSpec())));
     for (var line : lumeo.getCommandSpec().usageMessage().footer()) {
       page.paragraph(line);
     }

@@ -96,7 +96,7 @@ class PackagingIT {
   void theServerCanDoNothingButServe() throws IOException, InterruptedException {
     checkExposure(SERVER, 15);
     assertThat(Files.readString(SERVER))
-        .contains("lumeo serve --config /etc/lumeo/lumeo.yaml")
+        .contains("lumeo up --config /etc/lumeo/lumeo.yaml")
         .contains("User=lumeo");
   }
 
@@ -119,7 +119,7 @@ class PackagingIT {
   @Test
   void unitRunsExistingCommand() throws IOException {
     assertThat(Files.readString(UNIT))
-        .contains("lumeo agent --config /etc/lumeo/lumeo.yaml")
+        .contains("lumeo up --agent-only --config /etc/lumeo/lumeo.yaml")
         .contains("ExecReload=/bin/kill -HUP $MAINPID");
   }
 

@@ -121,7 +121,7 @@ class PoolHealthIT {
   void autoExtendedPoolAlertsOnlyWhenItCannotGrow() throws Exception {
     lumeo("pool create --data-size 16M --meta-size 1M");
     lumeo("volume create v 1G");
-    lumeo("pool set --auto-extend-at 95 --auto-extend-by 5");
+    lumeo("pool set --auto-extend-at 95 --auto-extend-step 5%");
     try (var server =
         new Server(
             "growth: [{name: g, pool: '*', threshold: 99%, step: 1%, leadTime: 0s, metadata: {threshold: 1%, step: 100%}}]\n")) {

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/// Tests the `lumeo serve` process, which both serves and manages the configured systems.
+/// Tests the `lumeo up --config` process, which both serves and manages the configured systems.
 @Execution(ExecutionMode.CONCURRENT)
 class ServeIT {
   private static final Pattern ADDRESS = Pattern.compile("http://127\\.0\\.0\\.1:\\d+");
@@ -81,7 +81,7 @@ class ServeIT {
           .doesNotHaveDuplicates()
           .anyMatch(line -> line.contains("lumeo_pool_data_used_bytes"));
 
-      var second = LumeoProcess.run("agent", "--config", file.toString());
+      var second = LumeoProcess.run("up", "--agent-only", "--config", file.toString());
       assertThat(second.exitCode()).as(second.output()).isEqualTo(7);
 
       assertThat(server.signal("TERM")).as(server.log()).isZero();
@@ -105,7 +105,7 @@ class ServeIT {
   @Test
   void withAnErrorItDoesNotStart() throws Exception {
     write("server: {listen: '0.0.0.0:9000'}");
-    var outcome = LumeoProcess.run("serve", "--config", file.toString());
+    var outcome = LumeoProcess.run("up", "--config", file.toString());
     assertThat(outcome.exitCode()).isEqualTo(2);
     assertThat(outcome.output())
         .contains("lumeo.yaml:4:10: server.listen: 0.0.0.0:9000 is reachable from other");

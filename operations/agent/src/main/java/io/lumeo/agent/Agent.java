@@ -238,7 +238,7 @@ public final class Agent implements AutoCloseable {
     recordEvent(
         "agent.start",
         AuditResult.DONE,
-        "%s".formatted(HumanFormat.count(configuration().hosts().size(), "host")));
+        "%s".formatted(HumanFormat.count(configuration().hosts().size(), "system")));
     // Before any work, so that the disk may fill up as soon as the agent is ready.
     audit.reserve().refill();
     var jobs = new LoopGroup();
@@ -253,7 +253,7 @@ public final class Agent implements AutoCloseable {
     try {
       openHosts(configuration());
       jobs.start("duties");
-      supervisor.ready("managing %s".formatted(HumanFormat.count(groups.size(), "host")));
+      supervisor.ready("managing %s".formatted(HumanFormat.count(groups.size(), "system")));
       while (!stopping.get()) {
         housekeep();
         feedWatchdog(supervisor, jobs);

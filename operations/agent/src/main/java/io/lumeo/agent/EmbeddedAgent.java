@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +22,7 @@ public final class EmbeddedAgent implements AutoCloseable {
 
   private final Agent agent;
   private final SystemdNotifier supervisor;
+  private final CountDownLatch terminated = new CountDownLatch(1);
   private @Nullable Thread thread;
   private volatile @Nullable String problem;
 
@@ -68,10 +70,23 @@ public final class EmbeddedAgent implements AutoCloseable {
       agent.run(supervisor);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    } catch (IOException | RuntimeException e) {
+    } catch (IOException | RuntimeException | Error e) {
       // The supervisor, if any, misses the heartbeat and restarts the process.
       problem = String.valueOf(e.getMessage());
-      LOG.log(System.Logger.Level.ERROR, "the agent has stopped; hosts are no longer managed", e);
+      LOG.log(System.Logger.Level.ERROR, "the agent has stopped; systems are no longer managed", e);
+    } finally {
+      terminated.countDown();
+    }
+  }
+
+  /// Waits until the started agent has been stopped or has failed.
+  ///
+  /// @throws IOException if it has failed
+  /// @throws InterruptedException if the thread is interrupted
+  public void awaitTermination() throws IOException, InterruptedException {
+    terminated.await();
+    if (problem != null) {
+      throw new IOException("the agent has stopped: " + problem);
     }
   }
 

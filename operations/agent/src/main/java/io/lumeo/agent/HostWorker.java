@@ -204,7 +204,7 @@ final class HostWorker {
         return Optional.empty();
       } catch (RuntimeException | Error bug) {
         // The log has the stack trace; an alert must report that this host is unmanaged.
-        publishFailure("cannot poll host %s: %s".formatted(host.name(), bug));
+        publishFailure("cannot poll system %s: %s".formatted(host.name(), bug));
         throw bug;
       }
       return Optional.of(publish(seen, began));

@@ -14,7 +14,7 @@ public record RecurringHostJob(Kind kind, String id) {
     RETENTION,
     /// Verifying that a policy's snapshots are readable.
     VERIFICATION,
-    /// Copying a policy's snapshots to another host.
+    /// Copying a policy's snapshots to another system.
     COPY,
     /// Comparing those copies with their sources.
     COMPARISON,

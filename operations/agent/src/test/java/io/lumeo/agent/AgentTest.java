@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.agent.change.ChangeAuthor;
-import io.lumeo.agent.process.AgentProcess;
 import io.lumeo.agent.process.SystemdNotifier;
 import io.lumeo.audit.AuditIndex;
 import io.lumeo.audit.AuditQuery;
@@ -685,37 +684,5 @@ class AgentTest {
       assertThat(JobRunHistory.view(database).inProgress("one")).isEmpty();
     }
     assertThat(views).isEmpty();
-  }
-
-  @Test
-  void asAProcessItReloadsAtSighupAndEndsWhenInterrupted() throws Exception {
-    var ended = new CopyOnWriteArrayList<Exception>();
-    var heard = new ConcurrentHashMap<String, Runnable>();
-    var notifyRunner = ScriptedCommandRunner.answering(_ -> ScriptedCommandRunner.success(""));
-    var supervisor = SystemdNotifier.of(name -> Optional.of("/run/" + name), notifyRunner);
-    var process =
-        Thread.ofPlatform()
-            .start(() -> {
-              try {
-                AgentProcess.run(file, parts(), heard::put, supervisor);
-              } catch (IOException | InterruptedException e) {
-                ended.add(e);
-              }
-            });
-    await().until(() -> watching.hasSeen("one"));
-    write("two", "");
-    heard.get("HUP").run();
-    await().until(() -> watching.hasSeen("two"));
-    process.interrupt();
-    process.join();
-
-    assertThat(notifyRunner.executed())
-        .singleElement()
-        .hasToString("systemd-notify --ready '--status=managing 1 host'");
-    assertThat(ended).singleElement().isInstanceOf(InterruptedException.class);
-    try (var database = StateDatabase.openReadOnly(place())) {
-      assertThat(AuditIndex.view(database).find(AuditQuery.latest(1)).getFirst().entry().verb())
-          .isEqualTo("agent.stop");
-    }
   }
 }

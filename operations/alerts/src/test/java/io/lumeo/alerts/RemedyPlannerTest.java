@@ -38,7 +38,7 @@ class RemedyPlannerTest {
         new RemedyAdvisor(
             InventoryFixtures.db1(),
             change -> new Plan("", "", change, "", 0, List.of(), STEPS, List.of(), List.of()),
-            List.of("--host", host)));
+            List.of("--system", host)));
   }
 
   @ParameterizedTest

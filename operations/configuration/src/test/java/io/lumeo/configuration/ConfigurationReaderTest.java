@@ -71,7 +71,7 @@ class ConfigurationReaderTest {
     assertThat(copyErrors("{to: images}")).isEmpty();
     assertThat(copyErrors("{to: backups, pool: vg1/copies}"))
         .containsExactly(
-            "10:14: policies[homes].copies[0].to: unknown host 'backups'; did you mean 'backup'?");
+            "10:14: policies[homes].copies[0].to: unknown system 'backups'; did you mean 'backup'?");
     assertThat(copyErrors("{to: backup, pool: a/b/c}"))
         .singleElement()
         .asString()
@@ -274,9 +274,9 @@ class ConfigurationReaderTest {
                 + " letter or digit first)",
             "8:11: hosts[pool1].kind: expected one of lvm, pool, ceph, lumeofs but found the text 'pol'; did you"
                 + " mean 'pool'?",
-            "9:5: hosts[2]: the key 'name' is missing: the host name, used by other sections",
+            "9:5: hosts[2]: the key 'name' is missing: the system name, used by other sections",
             "10:16: hosts[2].directory: '/srv/../etc' must not contain . or .. components",
-            "13:22: policies[p].volumes[0].host: unknown host 'nowhere'",
+            "13:22: policies[p].volumes[0].host: unknown system 'nowhere'",
             "13:31: policies[p].volumes[0].nam: unknown key; did you mean 'name'?",
             "14:19: policies[p].schedule: '1 2 ! 4 5' is not a valid schedule:"
                 + " unexpected \"!\"; expected a day of the month",

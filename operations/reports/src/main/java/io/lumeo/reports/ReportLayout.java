@@ -47,7 +47,7 @@ final class ReportLayout {
     problems();
     forecasts();
     capacityPlans();
-    page.heading(2, "Hosts");
+    page.heading(2, "Systems");
     data.hostsWorstFirst().forEach(this::host);
     measurements();
     actions();
@@ -57,7 +57,7 @@ final class ReportLayout {
     var up = data.hosts().stream().filter(HostReport::isReachable).count();
     page.summary(
         List.of(
-            new Figure("%d of %d".formatted(up, data.hosts().size()), "hosts reachable"),
+            new Figure("%d of %d".formatted(up, data.hosts().size()), "systems reachable"),
             new Figure(count(Severity.CRITICAL), "critical"),
             new Figure(count(Severity.WARNING), "warnings"),
             firstToBeFull()));
@@ -137,7 +137,7 @@ final class ReportLayout {
     page.heading(2, "Capacity forecast");
     remark("Each pool has an 80 % probability of filling up between the two dates.");
     table(
-        List.of("Host", "Pool", "Full", "Growth", "Confidence"),
+        List.of("System", "Pool", "Full", "Growth", "Confidence"),
         filling,
         one ->
             List.of(
@@ -156,7 +156,7 @@ final class ReportLayout {
     remark(
         "Recommended size of each pool. At this size, there is a 90 % probability that 20"
             + " % of the pool stays free.");
-    var titles = new ArrayList<>(List.of("Host", "Pool", "Size"));
+    var titles = new ArrayList<>(List.of("System", "Pool", "Size"));
     for (var need : data.plans().getFirst().needs()) {
       titles.add("In %d months".formatted(need.months()));
     }
@@ -186,8 +186,8 @@ final class ReportLayout {
     if (!host.isReachable()) {
       var message =
           host.seenAt() == null
-              ? "The host has never responded."
-              : "The host is unreachable. The data below is from %s."
+              ? "The system has never responded."
+              : "The system is unreachable. The data below is from %s."
                   .formatted(time(host.seenAt()));
       page.paragraph(new Text(message, Style.BAD));
     }
@@ -307,7 +307,7 @@ final class ReportLayout {
       remark("No activity in this period.");
     }
     table(
-        List.of("Time", "Host", "Actor", "Action", "Target", "Result", "Details"),
+        List.of("Time", "System", "Actor", "Action", "Target", "Result", "Details"),
         data.actionsNewestFirst(),
         action ->
             List.of(

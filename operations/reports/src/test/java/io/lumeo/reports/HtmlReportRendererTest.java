@@ -31,7 +31,7 @@ class HtmlReportRendererTest {
         .contains("2 of 3")
         .contains("91 GiB of 100 GiB (91 %)")
         .contains("341.3 MiB of 1 GiB (33.3 %)")
-        .contains("The host has never responded.")
+        .contains("The system has never responded.")
         .contains("WARNING: Device /dev/sdc")
         .contains("data between 2026-03-19 and 2026-04-02, most likely around 2026-03-25")
         .contains("+614.4 MiB a day")

@@ -28,7 +28,7 @@ class MarkdownReportRendererTest {
         .startsWith("# Storage of the week\n\nFrom 2026-03-02 07:00")
         .contains("### CRITICAL: Data of pool vg0/pool0 on db1 is 91 % full")
         .contains("- `lvextend -L +10G vg0/pool0`\n- `fstrim -av`\n- Stop the writer.")
-        .contains("| Host | Pool | Full | Growth | Confidence |\n| --- | --- | --- | --- | --- |")
+        .contains("| System | Pool | Full | Growth | Confidence |\n| --- | --- | --- | --- | --- |")
         .contains("| db1 | vg0/pool0 | data between 2026-03-19 and 2026-04-02")
         .contains("| vg0/snap | classic snapshot | 60 GiB | 1 GiB of 1 GiB (100 %)")
         .contains("| nightly | 2026-03-07 11:00 (overdue) | – | – | 40 |")

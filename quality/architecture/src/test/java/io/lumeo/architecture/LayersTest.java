@@ -270,7 +270,8 @@ class LayersTest {
                       "pools",
                       "block")),
               entry("cli", Set.of("host", "service", "agent", "block", "storage")),
-              entry("cli.storage", Set.of("host", "cli", "service", "block", "storage")),
+              entry(
+                  "cli.storage", Set.of("policies", "host", "cli", "service", "block", "storage")),
               entry(
                   "cli.pools",
                   Set.of(

@@ -124,7 +124,8 @@ class EveryCommandIsDocumentedIT {
   private static void collect(List<String> path, Map<String, Set<String>> commands) {
     var arguments = new ArrayList<>(path);
     arguments.add("--help");
-    var subcommands = listed(arguments.toArray(String[]::new));
+    var subcommands =
+        path.isEmpty() ? listed("help", "all") : listed(arguments.toArray(String[]::new));
     commands.put(String.join(" ", path), subcommands);
     for (var subcommand : subcommands) {
       var longer = new ArrayList<>(path);
@@ -135,10 +136,10 @@ class EveryCommandIsDocumentedIT {
 
   private static Set<String> listed(String... arguments) {
     var help = help(arguments);
-    var begin = Math.max(help.indexOf("\nCommands:\n"), help.indexOf("\nVolumes:\n"));
+    var begin = Math.max(help.indexOf("\nCommands:\n"), help.indexOf("Volumes:\n"));
     var names = new TreeSet<String>();
     if (begin >= 0) {
-      var matcher = LISTED.matcher(help.substring(begin, help.indexOf("\nExamples:\n")));
+      var matcher = LISTED.matcher(help.substring(begin).split("\n(Examples|Options):\n", 2)[0]);
       while (matcher.find()) {
         names.add(matcher.group(1));
       }

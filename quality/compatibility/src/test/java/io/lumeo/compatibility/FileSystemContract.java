@@ -71,7 +71,7 @@ public record FileSystemContract(
               """
               lumeo grow set "$v" --step 320M --maximum 640M
               fallocate -l "$(($(df --output=avail -BM mnt | tr -dc 0-9) - 8))M" mnt/filler
-              lumeo grow run
+              lumeo auto-extend run
               grown() { [ "$(size mnt)" -gt 550 ]; }
               await grown # the agent of a server may have been first
               rm mnt/filler

@@ -2,7 +2,6 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.agent.MonitoringListener;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.LumeoCommand;
@@ -33,33 +32,21 @@ public final class HostShell {
   private final UserModeLinuxGuest rig;
   private final Path directory;
   private final TimeSource time;
-  private final MonitoringListener.Factory monitoring;
+
   private final Map<String, String> variables = new TreeMap<>();
   private CommandRunner commands;
 
-  /// A shell in which no agent is started.
+  /// A shell with the system clock.
   public HostShell(UserModeLinuxGuest rig, Path directory) {
-    this(
-        rig,
-        directory,
-        TimeSource.system(),
-        _ -> {
-          throw new AssertionError("a page starts no agent");
-        });
+    this(rig, directory, TimeSource.system());
   }
 
   /// @param time the clock for `lumeo`
-  /// @param monitoring the agent's monitoring
-  public HostShell(
-      UserModeLinuxGuest rig,
-      Path directory,
-      TimeSource time,
-      MonitoringListener.Factory monitoring) {
+  public HostShell(UserModeLinuxGuest rig, Path directory, TimeSource time) {
     this.rig = rig;
     this.commands = rig.commands();
     this.directory = directory;
     this.time = time;
-    this.monitoring = monitoring;
   }
 
   /// Makes `lumeo` reach the guest through another command runner.
@@ -140,7 +127,7 @@ public final class HostShell {
         new CliConsole(
             new BufferedReader(Reader.nullReader()), writer, writer, () -> false, "lumeo");
     var around = processEnvironment();
-    var entries = CliCommandRegistry.entries(around, console, StopSignal.NEVER, monitoring);
+    var entries = CliCommandRegistry.entries(around, console, StopSignal.NEVER);
     int exitCode = LumeoCommand.commandLine(console, entries, arguments).execute(arguments);
     writer.flush();
     output.append(out);

@@ -8,8 +8,8 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// Runs `lumeo serve` in the test's process, so that the test can supply the hosts. It is in the
-/// server package to reach the internal startup code.
+/// Runs `lumeo up --config` in the test's process, so that the test can supply the hosts. It is in
+/// the server package to reach the internal startup code.
 public final class ServedHost implements AutoCloseable {
   private final LumeoServer server;
 

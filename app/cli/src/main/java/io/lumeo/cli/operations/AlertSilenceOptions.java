@@ -6,7 +6,10 @@ import picocli.CommandLine.Option;
 
 /// The options that say which alerts a silence is for.
 final class AlertSilenceOptions {
-  @Option(names = "--on", paramLabel = "HOST", description = "Host name or pattern, such as db*.")
+  @Option(
+      names = "--on",
+      paramLabel = "SYSTEM",
+      description = "System name or pattern, such as db*.")
   private @Nullable String host;
 
   @Option(

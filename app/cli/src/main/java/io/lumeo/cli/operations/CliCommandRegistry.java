@@ -1,6 +1,5 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.MonitoringListener;
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.SubcommandDefinition;
@@ -22,13 +21,8 @@ public final class CliCommandRegistry {
   private CliCommandRegistry() {}
 
   /// Returns the command definitions.
-  ///
-  /// @param monitoring creates the agent's monitoring
   public static List<SubcommandDefinition> entries(
-      ProcessEnvironment environment,
-      CliConsole console,
-      StopSignal stop,
-      MonitoringListener.Factory monitoring) {
+      ProcessEnvironment environment, CliConsole console, StopSignal stop) {
     var session = new CliSession(environment, console, stop);
 
     return Stream.of(
@@ -38,22 +32,17 @@ public final class CliCommandRegistry {
             ClusterFileCommands.entries(session),
             List.of(ClusterUpgradeCommand.entry(session), LvmCommands.entry(session)),
             List.of(AccessKeyCommands.entry(session)),
-            operations(session, monitoring))
+            operations(session))
         .flatMap(List::stream)
         .toList();
   }
 
-  private static List<SubcommandDefinition> operations(
-      CliSession session, MonitoringListener.Factory monitoring) {
+  private static List<SubcommandDefinition> operations(CliSession session) {
     return List.of(
         new SubcommandDefinition(
             "doctor",
-            "Check a host for problems and suggest fixes.",
+            "Check a system for problems and suggest fixes.",
             () -> new DoctorCommand(session)),
-        new SubcommandDefinition(
-            "agent",
-            "Run policies and monitoring for the configured hosts.",
-            () -> new AgentCommand(session, monitoring)),
         new SubcommandDefinition(
             "helper",
             "Run the root helper for attached volumes and LVM commands.",
@@ -63,19 +52,17 @@ public final class CliCommandRegistry {
             "Validate, apply and roll back the configuration.",
             () -> new ConfigurationCommands(session)),
         new SubcommandDefinition(
-            "policy", "Schedule snapshots and their retention.", () -> new PolicyCommands(session)),
+            "policy",
+            "Schedule snapshots and backups, and set their retention.",
+            () -> new PolicyCommands(session)),
         new SubcommandDefinition(
-            "retention",
-            "Explain which snapshots are kept, and why.",
-            () -> new RetentionCommands(session)),
+            "policy explain",
+            "Explain why each snapshot is kept or deleted.",
+            () -> new PolicyExplainCommand(session)),
         new SubcommandDefinition(
-            "grow",
-            "Set, explain and run the auto-extend rules.",
+            "auto-extend",
+            "Explain and run the configured auto-extend rules.",
             () -> new AutoExtendCommands(session)),
-        new SubcommandDefinition(
-            "trim",
-            "Run the configured trim jobs, which return unused space to pools.",
-            () -> new TrimCommand(session)),
         new SubcommandDefinition(
             "snapshot verify",
             "Verify that a snapshot is readable.",
@@ -86,16 +73,12 @@ public final class CliCommandRegistry {
             () -> new SnapshotRestoreCommand(session)),
         new SubcommandDefinition(
             "snapshot copy",
-            "Copy a snapshot incrementally to a directory or a host.",
+            "Copy a snapshot or volume incrementally to another pool or system.",
             () -> new SnapshotCopyCommand(session)),
         new SubcommandDefinition(
             "snapshot compare",
             "Compare copies with their source snapshots, reading all data.",
             () -> new SnapshotCompareCommand(session)),
-        new SubcommandDefinition(
-            "volume copy",
-            "Snapshot a volume and copy it to a directory or a host.",
-            () -> new SnapshotCopyCommand(session)),
         new SubcommandDefinition(
             "migration",
             "Move a volume to another pool or system while it is in use.",
@@ -150,7 +133,7 @@ public final class CliCommandRegistry {
             () -> new ForecastCommand(session)),
         new SubcommandDefinition(
             "report",
-            "Generate an HTML or Markdown report of all hosts.",
+            "Generate an HTML or Markdown report of all systems.",
             () -> new ReportCommand(session)),
         new SubcommandDefinition(
             "tune",

@@ -20,7 +20,7 @@ final class ForecastFormatter {
 
   static final List<Column<ForecastView>> COLUMNS =
       List.of(
-          Column.text("HOST", ForecastView::system),
+          Column.text("SYSTEM", ForecastView::system),
           Column.text("OBJECT", ForecastView::object),
           Column.text(
               "FULL", view -> targetLabel(view) + (view.isAverted() ? " (auto-extends)" : "")),
@@ -42,7 +42,7 @@ final class ForecastFormatter {
 
   static final List<Column<LoadForecastRow>> LOADS =
       List.of(
-          Column.text("HOST", LoadForecastRow::host),
+          Column.text("SYSTEM", LoadForecastRow::host),
           Column.text("VOLUME", LoadForecastRow::object),
           Column.text("MEASURED", LoadForecastRow::layout),
           Column.number("LOAD", line -> line.percent() + " %"),
@@ -53,7 +53,7 @@ final class ForecastFormatter {
 
   static final List<Column<CapacityPlanRow>> PURCHASES =
       List.of(
-          Column.text("HOST", line -> line.host().isEmpty() ? "all" : line.host()),
+          Column.text("SYSTEM", line -> line.host().isEmpty() ? "all" : line.host()),
           Column.text("GROUP", CapacityPlanRow::group),
           Column.number("HAS", line -> ByteSize.format(line.capacityBytes())),
           Column.number("NEEDS", line -> ByteSize.format(line.neededBytes())),
@@ -62,7 +62,7 @@ final class ForecastFormatter {
 
   static final List<Column<WhatIfRow>> SCENARIOS =
       List.of(
-          Column.text("HOST", WhatIfRow::host),
+          Column.text("SYSTEM", WhatIfRow::host),
           Column.text("OBJECT", WhatIfRow::object),
           Column.text("WHAT IF", WhatIfRow::change),
           Column.number("FREES", line -> signed(line.freedBytes())),

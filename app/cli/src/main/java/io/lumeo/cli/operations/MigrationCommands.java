@@ -63,7 +63,7 @@ record MigrationCommands(CliSession session) {
               index = "1",
               paramLabel = "TARGET",
               description =
-                  "Destination: a configured host, a directory (a pool is created if"
+                  "Destination: a configured system, a directory (a pool is created if"
                       + " needed), or HOST:[POOL] over SSH.")
           String target,
       @Option(

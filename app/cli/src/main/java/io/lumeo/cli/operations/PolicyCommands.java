@@ -236,7 +236,7 @@ record PolicyCommands(CliSession session) {
     var next =
         edited.hasAgent()
             ? "the next at " + policy.next().truncatedTo(ChronoUnit.SECONDS)
-            : "the schedule begins when 'lumeo up', 'lumeo serve' or 'lumeo agent' runs";
+            : "the schedule begins when 'lumeo up' runs";
     return "policy '%s' takes snapshots %s%s and keeps %s; %s"
         .formatted(id, schedule, policy.backups().isEmpty() ? "" : ", backs them up,", keeps, next);
   }

@@ -14,7 +14,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo snapshot copy` and `lumeo volume copy`: an incremental copy to another system.
+/// `lumeo snapshot copy`: an incremental copy to another system.
 @Command(
     name = "copy",
     footer = {
@@ -22,7 +22,8 @@ import picocli.CommandLine.Parameters;
       "If ADDRESS is a volume, a snapshot is taken first, and kept.",
       "Only the changes since the last copied snapshot are transferred. That snapshot is"
           + " held (protected from deletion) until the next copy, or until 'lumeo snapshot"
-          + " release'. Repeat the command to resume an interrupted copy."
+          + " release'. Repeat the command to resume an interrupted copy.",
+      "To move a volume that is in use, see 'lumeo migration'."
     })
 final class SnapshotCopyCommand extends AbstractSnapshotCommand {
 

@@ -16,7 +16,7 @@ import picocli.CommandLine.Parameters;
     name = "prune",
     footer = {
       "",
-      "The agent prunes snapshots every hour; see 'lumeo retention explain'. The snapshots"
+      "The agent prunes snapshots every hour; see 'lumeo policy explain'. The snapshots"
           + " of a removed policy are deleted only if you name that policy."
     })
 final class SnapshotPruneCommand implements Callable<Integer> {

@@ -56,7 +56,7 @@ public final class CliPoolCommandFormatter implements PoolCommandFormatter {
       // No command gives a clone a quota.
       case Clone a ->
           a.quotaBytes() == null
-              ? tagged(a.tags(), List.of("clone", a.origin(), a.name()))
+              ? tagged(a.tags(), List.of("volume", "clone", a.origin(), a.name()))
               : List.of();
       case UndoCreate a -> deleteArguments(a.snapshot(), a.name());
       case Delete a when VolumeTags.isInTrash(a.tags()) ->
@@ -78,7 +78,7 @@ public final class CliPoolCommandFormatter implements PoolCommandFormatter {
       case AutoExtend a -> {
         var arguments = new ArrayList<>(List.of("pool", "set"));
         option(arguments, "--auto-extend-at", a.thresholdPercent());
-        option(arguments, "--auto-extend-by", a.stepPercent());
+        option(arguments, "--auto-extend-step", a.stepPercent() + "%");
         option(arguments, "--auto-extend-max", a.maximumBytes());
         yield arguments;
       }

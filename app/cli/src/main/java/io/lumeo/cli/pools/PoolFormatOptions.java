@@ -37,6 +37,18 @@ public final class PoolFormatOptions {
   @Option(names = "--skip-block-zeroing", description = "Same as --zero-new-blocks false.")
   boolean skipBlockZeroing;
 
+  @Option(
+      names = "--auto-extend-step",
+      paramLabel = "SIZE",
+      description = "Grow the data automatically by this size.")
+  @Nullable ByteSize autoExtendStep;
+
+  @Option(
+      names = "--auto-extend-max",
+      paramLabel = "SIZE",
+      description = "Never grow beyond this size.")
+  @Nullable ByteSize autoExtendMaximum;
+
   @Mixin PoolSettingOptions settings = new PoolSettingOptions();
 
   /// Whether the pool is asked to be read-only.
@@ -50,6 +62,6 @@ public final class PoolFormatOptions {
         metadataSize == null ? 0 : metadataSize.bytes(),
         blockSize.bytes(),
         skipBlockZeroing,
-        settings.change());
+        settings.change(autoExtendStep, autoExtendMaximum));
   }
 }

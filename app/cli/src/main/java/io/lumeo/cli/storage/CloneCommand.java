@@ -14,7 +14,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo volume clone`, and `lumeo clone` for short.
+/// `lumeo volume clone`: creates a writable clone.
 
 @Command(name = "clone")
 final class CloneCommand implements Callable<Integer> {

@@ -31,8 +31,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo host`: shows the inventory of one system.
-@Command(name = "host", synopsisSubcommandLabel = "COMMAND")
+/// `lumeo system`: shows the inventory of one system.
+@Command(name = "system", synopsisSubcommandLabel = "COMMAND")
 final class HostInventoryCommands {
 
   private static final List<Column<UsageRow>> USAGE =
@@ -54,7 +54,7 @@ final class HostInventoryCommands {
   @Command(
       name = "show",
       description = {
-        "Show a host's pools, volumes and snapshots, with usage and health.",
+        "Show a system's pools, volumes and snapshots, with usage and health.",
         "LVM hosts require root; see --sudo."
       })
   void show(
@@ -86,7 +86,7 @@ final class HostInventoryCommands {
       List<String> healthMessages) {
     if (inventory.pools().isEmpty()) {
       printer.line(
-          "there is no volume group on %s; use --host to select another host or a configured pool"
+          "there is no volume group on %s; use --system to select another system"
               .formatted(inventory.system()));
     } else {
       printer.table(inventory.pools(), poolColumns(host, inventory));

@@ -29,7 +29,7 @@ final class PlanCommands {
               plan -> Objects.requireNonNull(plan.begunAt()).truncatedTo(ChronoUnit.SECONDS)),
           Column.number("STEPS", plan -> plan.stepsDone() + "/" + plan.steps().size()),
           Column.text("TO", plan -> plan.expected().isEmpty() ? null : plan.expected().getFirst()),
-          Column.text("HOST", PlanView::host).ifWide());
+          Column.text("SYSTEM", PlanView::host).ifWide());
 
   private final CliSession session;
 

@@ -6,6 +6,7 @@ import io.lumeo.cli.CliChangeOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.cli.StorageSystemOptions;
+import io.lumeo.policies.SizeOrPercent;
 import io.lumeo.service.SizeChange;
 import io.lumeo.service.inventory.InventoryService;
 import io.lumeo.service.inventory.PoolRow;
@@ -144,6 +145,7 @@ final class PoolCommands {
       name = "set",
       description = {
         "Change the settings of a thin pool.",
+        "A pool with a fixed --auto-extend-step, such as 10G, grows at its --low-water mark.",
         "--read-only takes effect the next time the pool is opened."
       })
   int set(
@@ -151,33 +153,24 @@ final class PoolCommands {
       @Parameters(arity = "0..1", paramLabel = "POOL", description = POOL)
           @Nullable StorageAddress address,
       @Mixin PoolSettingOptions settings,
-      @Option(
-              names = "--auto-extend-at",
-              paramLabel = "PERCENT",
-              description =
-                  "Usage, in percent, at which the pool is extended automatically: 50 to"
-                      + " 99, or 0 for never.")
-          @Nullable Integer threshold,
-      @Option(
-              names = "--auto-extend-by",
-              paramLabel = "PERCENT",
-              defaultValue = "20",
-              description =
-                  "Size of each automatic extension, as a percentage of the pool's size"
-                      + " (default: 20).")
-          int step)
+      @Mixin AutoExtendOptions autoExtend)
       throws StorageSystemException, IOException {
-    if (threshold == null && settings.toString().isEmpty()) {
+    var fixedStep =
+        autoExtend.step instanceof SizeOrPercent.Bytes(long bytes) ? new ByteSize(bytes) : null;
+    var change = settings.change(fixedStep, autoExtend.maximum);
+    var pools = new PoolService(session.context(options));
+    var pool = StorageCommandRegistry.orDefault(address);
+    if (autoExtend.setsPercentageRule()) {
+      var threshold = autoExtend.disables() ? Integer.valueOf(0) : autoExtend.thresholdPercent;
+      var step = autoExtend.step instanceof SizeOrPercent.Percent(int percent) ? percent : null;
+      return session.print(options, pools.autoExtend(pool, change, threshold, step));
+    }
+    var description = settings.describe(fixedStep, autoExtend.maximum);
+    if (description.isEmpty()) {
       throw new StorageException.InvalidArgument(
           "nothing to set; see 'lumeo pool set --help' for the settings");
     }
-    var pools = new PoolService(session.context(options));
-    var pool = StorageCommandRegistry.orDefault(address);
-    return session.print(
-        options,
-        threshold == null
-            ? pools.configure(pool, settings.change(), "set " + settings)
-            : pools.autoExtend(pool, settings.change(), threshold, step));
+    return session.print(options, pools.configure(pool, change, "set " + description));
   }
 
   @Command(

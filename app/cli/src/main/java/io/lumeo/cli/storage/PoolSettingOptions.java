@@ -59,18 +59,6 @@ public final class PoolSettingOptions {
   private @Nullable Long commitPeriodSeconds;
 
   @Option(
-      names = "--auto-extend-step",
-      paramLabel = "SIZE",
-      description = "Extend the data file automatically by this amount; 0 disables it.")
-  private @Nullable ByteSize autoExtendStep;
-
-  @Option(
-      names = "--auto-extend-max",
-      paramLabel = "SIZE",
-      description = "Maximum data size for automatic extension.")
-  private @Nullable ByteSize autoExtendMaximum;
-
-  @Option(
       names = "--read-only",
       paramLabel = "BOOL",
       arity = "0..1",
@@ -96,8 +84,9 @@ public final class PoolSettingOptions {
     }
   }
 
-  /// The requested change.
-  public PoolUpdateRequest change() {
+  /// Returns the requested change, with a fixed auto-extend step and a maximum if they are given.
+  public PoolUpdateRequest change(
+      @Nullable ByteSize autoExtendStep, @Nullable ByteSize autoExtendMaximum) {
     return new PoolUpdateRequest(
         null,
         null,
@@ -114,8 +103,7 @@ public final class PoolSettingOptions {
   }
 
   /// Describes the change: `low-water 1 MiB, discard ignore`.
-  @Override
-  public String toString() {
+  String describe(@Nullable ByteSize autoExtendStep, @Nullable ByteSize autoExtendMaximum) {
     var descriptions = new ArrayList<String>();
     addIfSet(descriptions, "low-water", lowWater);
     addIfSet(descriptions, "discard", "nopassdown".equals(discard) ? "no-passdown" : discard);

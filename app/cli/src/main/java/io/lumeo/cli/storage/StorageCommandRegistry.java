@@ -19,7 +19,7 @@ public final class StorageCommandRegistry {
 
   /// Returns the definitions of these commands.
   public static List<SubcommandDefinition> entries(CliSession session) {
-    var clone = "Create a writable clone of a snapshot or volume.";
+
     return List.of(
         new SubcommandDefinition(
             "pool", "Create, list, extend and check pools.", () -> new PoolCommands(session)),
@@ -27,18 +27,20 @@ public final class StorageCommandRegistry {
             "volume",
             "Create, list, mount, resize and delete volumes.",
             () -> new VolumeCommands(session)),
-        new SubcommandDefinition("volume clone", clone, () -> new CloneCommand(session)),
+        new SubcommandDefinition(
+            "volume clone",
+            "Create a writable clone of a snapshot or volume.",
+            () -> new CloneCommand(session)),
         new SubcommandDefinition(
             "snapshot",
             "Create, copy, restore and delete snapshots.",
             () -> new SnapshotCommands(session)),
-        new SubcommandDefinition("clone", clone, () -> new CloneCommand(session)),
         new SubcommandDefinition(
             "trash",
             "List, restore and purge deleted volumes and snapshots.",
             () -> new TrashCommands(session)),
         new SubcommandDefinition(
-            "host",
+            "system",
             "Show the inventory and health of one system.",
             () -> new HostInventoryCommands(session)),
         new SubcommandDefinition(

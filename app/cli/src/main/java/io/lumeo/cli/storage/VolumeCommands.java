@@ -16,6 +16,8 @@ import io.lumeo.service.SizeChange;
 import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.inventory.VolumeExportService;
 import io.lumeo.service.mount.KeyChangeService;
+import io.lumeo.service.policy.GrowthRuleService;
+import io.lumeo.service.policy.MaintenanceService;
 import io.lumeo.service.vm.ClientGrantService;
 import io.lumeo.service.vm.ClientGrantSpec;
 import io.lumeo.service.vm.DiskImageService;
@@ -382,7 +384,8 @@ final class VolumeCommands {
   @Command(
       name = "set",
       description = {
-        "Change the tags, quota, I/O limits or replicas of a volume or snapshot.",
+        "Change the tags, quota, I/O limits, auto-extend or replicas of a volume.",
+        "Auto-extend grows a mounted volume and its file system. Its rule is written to conf.d/growth.yaml.",
         "In a cluster, the option replicas is the number of copies, and min-replicas the number that a write needs."
       })
   int set(
@@ -407,12 +410,31 @@ final class VolumeCommands {
               paramLabel = "SIZE",
               description =
                   "Maximum bytes read and written per second, such as 50M; 0 for no limit.")
-          @Nullable ByteSize maxBandwidth)
+          @Nullable ByteSize maxBandwidth,
+      @Mixin AutoExtendOptions autoExtend,
+      @Option(
+              names = "--reason",
+              paramLabel = "TEXT",
+              defaultValue = "",
+              description = "Reason for an auto-extend change, for the configuration history.")
+          String reason)
       throws StorageSystemException, IOException {
     var ioLimits = new IoLimitEdit(maxIops, maxBandwidth == null ? null : maxBandwidth.bytes());
-    if (tags.isEmpty() && ioLimits.isEmpty() && quota == null && driverOptions.values().isEmpty()) {
+    boolean changesVolume =
+        !tags.isEmpty()
+            || !ioLimits.isEmpty()
+            || quota != null
+            || !driverOptions.values().isEmpty();
+    if (!autoExtend.isEmpty()) {
+      if (changesVolume) {
+        throw new StorageException.InvalidArgument(
+            "auto-extend cannot be changed together with other settings; set them separately");
+      }
+      return setAutoExtend(options, address, autoExtend, reason);
+    }
+    if (!changesVolume) {
       throw new StorageException.InvalidArgument(
-          "specify --tag, --add-tag, --remove-tag, --quota, --max-iops, --max-bandwidth or --option");
+          "specify --tag, --add-tag, --remove-tag, --quota, --max-iops, --max-bandwidth, --auto-extend or --option");
     }
     var quotaBytes = quota == null ? null : quota.bytes();
     return session.print(
@@ -424,6 +446,30 @@ final class VolumeCommands {
                 quotaBytes,
                 ioLimits,
                 driverOptions.values()));
+  }
+
+  private int setAutoExtend(
+      CliChangeOptions options, StorageAddress volume, AutoExtendOptions wanted, String reason)
+      throws StorageSystemException, IOException {
+    var rules = new GrowthRuleService(session.context(options));
+    if (wanted.disables()) {
+      var rule = rules.remove(volume, reason);
+      var what = "growth rule '%s' of '%s'".formatted(rule.name(), rule.volume());
+      return session.finish(options, "remove " + what, what + " removed", rule);
+    }
+    var step = wanted.step == null ? null : GrowthRuleService.format(wanted.step);
+    var rule = rules.set(volume, wanted.thresholdPercent, step, wanted.maximumBytes(), reason);
+    var limit = rule.maximumBytes();
+    return session.finish(
+        options,
+        "set growth rule '%s'".formatted(rule.name()),
+        "'%s' grows by %s when its file system is %d %% full, %s"
+            .formatted(
+                rule.volume(),
+                rule.step(),
+                rule.threshold(),
+                limit == null ? "without a limit" : "up to " + ByteSize.format(limit)),
+        rule);
   }
 
   /// The options that change tags.
@@ -609,9 +655,26 @@ final class VolumeCommands {
   @Command(name = "trim", description = "Return a volume's unused or zeroed blocks to the pool.")
   int trim(
       @Mixin CliChangeOptions options,
-      @Parameters(paramLabel = "VOLUME", description = StorageCommandRegistry.VOLUME)
-          StorageAddress address)
-      throws StorageSystemException, IOException {
+      @Parameters(
+              arity = "0..1",
+              paramLabel = "VOLUME",
+              description = StorageCommandRegistry.VOLUME)
+          @Nullable StorageAddress address,
+      @Option(
+              names = "--schedule",
+              description =
+                  "Trim the volumes of the configured trim schedule of that name, or of all schedules.")
+          boolean schedule)
+      throws StorageSystemException, IOException, InterruptedException {
+    if (schedule) {
+      return session.print(
+          options,
+          new MaintenanceService(session.context(options))
+              .trim(address == null ? null : address.toString()));
+    }
+    if (address == null) {
+      throw new StorageException.InvalidArgument("specify a volume, or --schedule");
+    }
     return session.print(options, volumes(options).trim(VolumeLookup.any(address)));
   }
 

@@ -180,14 +180,7 @@ public final class HostFixture {
             () -> answer != null,
             "lumeo");
     var processEnvironment = processEnvironment();
-    var entries =
-        CliCommandRegistry.entries(
-            processEnvironment,
-            console,
-            stop(),
-            state -> {
-              throw new AssertionError("no agent is started here");
-            });
+    var entries = CliCommandRegistry.entries(processEnvironment, console, stop());
     int exitCode = LumeoCommand.commandLine(console, entries, arguments).execute(arguments);
     console.out().flush();
     return new Outcome(exitCode, out.toString(), err.toString());

@@ -92,7 +92,7 @@ class LvmCommandsTest {
   void encryptionWantsAKeyAndAKeyEncryption() {
     lumeo.fails(2, "--key-file", "volume create vg/v 40M --encrypt");
     lumeo.fails(2, "--encrypt", "volume create vg/v 40M --key-file /etc/k");
-    assertThat(lumeo.ok("host show"))
+    assertThat(lumeo.ok("system show"))
         .containsPattern("vg/sealed .* encrypted, locked ")
         .containsPattern("vg/open .* nothing, encrypted ");
   }
@@ -308,30 +308,30 @@ class LvmCommandsTest {
   @Test
   void namesFromHostCannotInjectTerminalEscapes() {
     host.thick("evil", 10).tagged("\u001b]0;owned\u0007");
-    assertThat(lumeo.ok("host show")).contains("?]0;owned?").doesNotContain("\u001b");
-    assertThat(lumeo.ok("host show --output json")).doesNotContain("\u001b");
-    assertThat(lumeo.ok("host show --output yaml")).doesNotContain("\u001b");
+    assertThat(lumeo.ok("system show")).contains("?]0;owned?").doesNotContain("\u001b");
+    assertThat(lumeo.ok("system show --output json")).doesNotContain("\u001b");
+    assertThat(lumeo.ok("system show --output yaml")).doesNotContain("\u001b");
   }
 
   @Test
   void aHostIsShown() throws IOException {
     host.classic("snap", "data", 11);
-    assertThat(lumeo.ok("host show --devices"))
+    assertThat(lumeo.ok("system show --devices"))
         .containsPattern("vg +volume-group +7.81 GiB")
         .containsPattern("vg/pool +thin-pool +800 MiB +720 MiB +10.0 +10.0")
         .containsPattern("vg/home-snap +thin-snapshot +400 MiB +\\S+ +home")
         .containsPattern("vg/data +thick +200 MiB +- +- +ext4 at /srv")
         .containsPattern("/dev/sda +vg ");
-    assertThat(lumeo.fields("host show"))
+    assertThat(lumeo.fields("system show"))
         .containsKeys("system", "takenAt", "pools", "volumes", "devices", "warnings");
-    assertThat(lumeo.ok("host usage")).contains("NAME");
-    lumeo.fails(3, "no usage data for vg/data", "host usage vg/data");
+    assertThat(lumeo.ok("system usage")).contains("NAME");
+    lumeo.fails(3, "no usage data for vg/data", "system usage vg/data");
   }
 
   @Test
   void theHostIsFoundByTheConfigurationOrBySsh() throws IOException {
-    lumeo.ok("host show --host root@db1");
-    lumeo.ok("host show --host db2 --sudo");
+    lumeo.ok("system show --system root@db1");
+    lumeo.ok("system show --system db2 --sudo");
     assertThat(lumeo.connections).containsExactly("root@db1", "sudo db2");
     Files.writeString(
         directory.resolve("lumeo.yaml"),
@@ -354,24 +354,24 @@ class LvmCommandsTest {
             .formatted(directory.resolve("elsewhere"), directory.resolve("audit.jsonl")));
     lumeo.connections.clear();
     assertThat(lumeo.ok("volume rename vg/home house --dry-run")).contains(" for here\n");
-    assertThat(lumeo.ok("volume rename vg/home house --dry-run --host root@db1"))
+    assertThat(lumeo.ok("volume rename vg/home house --dry-run --system root@db1"))
         .contains(" for database\n");
-    lumeo.ok("volume rename vg/home house --host database");
+    lumeo.ok("volume rename vg/home house --system database");
     assertThat(lumeo.connections).containsExactly("local", "sudo root@db1", "sudo root@db1");
     assertThat(directory.resolve("elsewhere/plans/database/ended")).isDirectory();
     lumeo.connections.clear();
     for (var destination : List.of("admin@db1", "admin@database", "db1")) {
-      assertThat(lumeo.ok("volume rename vg/house home --dry-run --host " + destination))
+      assertThat(lumeo.ok("volume rename vg/house home --dry-run --system " + destination))
           .as("the same plans and locks, whoever logs in")
           .contains(" for database\n");
     }
     assertThat(lumeo.connections).containsExactly("admin@db1", "admin@db1", "db1");
-    lumeo.fails(3, "no pool found in /srv/images", "host show --host images");
+    lumeo.fails(3, "no pool found in /srv/images", "system show --system images");
     assertThat(lumeo.ok("volume rename vg/house home --dry-run --config none"))
         .contains(" for local\n");
 
     Files.writeString(directory.resolve("lumeo.yaml"), "hots: []\n");
-    lumeo.fails(2, "lumeo.yaml:1:1", "host show");
+    lumeo.fails(2, "lumeo.yaml:1:1", "system show");
     lumeo.environment.put("LUMEO_CONFIG", "none");
     lumeo.environment.put("LUMEO_STATE", directory.resolve("mine").toString());
     lumeo.ok("volume rename vg/house home");
@@ -383,7 +383,7 @@ class LvmCommandsTest {
     var names = new java.util.HashSet<Object>();
     for (var destination : List.of("db1", "root@db1", "root_40db1", "ssh://root@db1:22", "../x")) {
       var plan =
-          (Map<?, ?>) lumeo.json("volume rename vg/home house --dry-run --host " + destination);
+          (Map<?, ?>) lumeo.json("volume rename vg/home house --dry-run --system " + destination);
       names.add(plan.get("host"));
       assertThat(String.valueOf(plan.get("host"))).matches("ssh-[A-Za-z0-9._-]+");
     }
@@ -507,7 +507,7 @@ class LvmCommandsTest {
         "sudo: a password is required"
       })
   void nonRootUserGetsErrorAndExitCode(String complaint) {
-    for (var line : List.of("host show", "volume create vg/new 1G")) {
+    for (var line : List.of("system show", "volume create vg/new 1G")) {
       new HostFixture(directory, new Closed(complaint)).fails(8, "run as root", line);
     }
   }
@@ -521,6 +521,6 @@ class LvmCommandsTest {
   })
   void aHostInFaultHasItsExitCode(SimulatedHost.InjectedFault fault, int exitCode, String message) {
     host.inject(fault, 0);
-    lumeo.fails(exitCode, message, "host show");
+    lumeo.fails(exitCode, message, "system show");
   }
 }

@@ -67,6 +67,19 @@ class CommandAliasesTest {
   }
 
   @Test
+  void poolKeepsTheAutoExtendSettingsThatAreNotGiven() {
+    makePhotos();
+    lumeo.ok("pool set --auto-extend");
+    assertThat(lumeo.ok("system show")).contains("80% by 20%");
+    lumeo.ok("pool set --auto-extend-at 70%");
+    lumeo.ok("pool set --auto-extend-step 30%");
+    assertThat(lumeo.ok("system show")).contains("70% by 30%");
+    lumeo.fails(2, "a step in percent", "pool set --auto-extend-at 70 --auto-extend-step 1G");
+    lumeo.ok("pool set --no-auto-extend");
+    assertThat(lumeo.ok("system show")).doesNotContain("% by");
+  }
+
+  @Test
   void aSizeCanBeAnOption() {
     makePhotos();
     assertThat(lumeo.ok("volume create data --size 1G")).contains("of 1 GiB created");
@@ -88,10 +101,10 @@ class CommandAliasesTest {
   void hostShowAcceptsSystemAndHidesInternalTags() {
     makePhotos();
     lumeo.hasLvm = true;
-    assertThat(lumeo.ok("host show local -o wide"))
+    assertThat(lumeo.ok("system show local -o wide"))
         .contains("vg/home")
         .doesNotContain("lumeo.managed")
-        .isEqualTo(lumeo.ok("host show local: -o wide"));
+        .isEqualTo(lumeo.ok("system show local: -o wide"));
   }
 
   @Test
@@ -143,8 +156,8 @@ class CommandAliasesTest {
     var backup = directory.resolve("bk");
     lumeo.ok("pool create --data-size 64M --dir " + backup);
     lumeo.ok("create mail 4M");
-    lumeo.ok("volume copy photos " + backup);
-    lumeo.ok("volume copy mail " + backup);
+    lumeo.ok("snapshot copy photos " + backup);
+    lumeo.ok("snapshot copy mail " + backup);
     assertThat(lumeo.ok("snapshot list " + backup + ":photos"))
         .hasLineCount(2)
         .contains(backup + ":photos@photos-");
@@ -153,9 +166,9 @@ class CommandAliasesTest {
     lumeo.fails(
         2,
         "qemu-img convert -f raw -O qcow2 \"$(lumeo volume export photos | head -n 1)\" " + image,
-        "volume copy photos " + image);
+        "snapshot copy photos " + image);
     assertThat(image).doesNotExist();
-    lumeo.fails(2, "-O raw", "volume copy photos photos.img");
-    lumeo.fails(2, "unsupported URL", "volume copy photos https://db1:9000/backups");
+    lumeo.fails(2, "-O raw", "snapshot copy photos photos.img");
+    lumeo.fails(2, "unsupported URL", "snapshot copy photos https://db1:9000/backups");
   }
 }

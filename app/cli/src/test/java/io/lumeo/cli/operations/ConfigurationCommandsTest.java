@@ -69,7 +69,7 @@ class ConfigurationCommandsTest {
   void aRightConfigurationIsCounted() throws IOException {
     assertThat(lumeo.ok("config check"))
         .isEqualTo(
-            "%s is valid: 1 host, 1 policy, 0 growth rules, 1 channel, 0 reports\npolicy 'homes' keeps: 7 daily, 4 weekly, 12 monthly, never fewer than 2\n"
+            "%s is valid: 1 system, 1 policy, 0 growth rules, 1 channel, 0 reports\npolicy 'homes' keeps: 7 daily, 4 weekly, 12 monthly, never fewer than 2\n"
                 .formatted(file));
     assertThat(lumeo.fields("config check"))
         .containsEntry("hosts", 1L)

@@ -82,7 +82,7 @@ class ForecastCommandTest {
   }
 
   private String uuid(String kind, String name) throws IOException {
-    return ((List<?>) lumeo.fields("host show").get(kind))
+    return ((List<?>) lumeo.fields("system show").get(kind))
         .stream()
             .map(Map.class::cast)
             .filter(any -> any.get("name").equals(name))
@@ -96,7 +96,7 @@ class ForecastCommandTest {
     lumeo.addSilentHost();
     var outcome = lumeo.run("forecast");
     assertThat(outcome.out()).contains("vg/pool");
-    assertThat(outcome.err()).startsWith("lumeo: skipping host silent: ");
+    assertThat(outcome.err()).startsWith("lumeo: skipping system silent: ");
     assertThat(outcome.exitCode()).isEqualTo(6);
   }
 
@@ -104,7 +104,7 @@ class ForecastCommandTest {
   void eachThingThatFillsHasItsLineAndTheFirstIsNamed() {
     assertThat(lumeo.ok("forecast"))
         .containsPattern(
-            "HOST +OBJECT +FULL +USED +LIMIT +PER DAY +EARLY +LIKELY +LATE +CONFIDENCE")
+            "SYSTEM +OBJECT +FULL +USED +LIMIT +PER DAY +EARLY +LIKELY +LATE +CONFIDENCE")
         .containsPattern(
             "here +vg/pool +data +400 MiB +800 MiB +\\+(9.9\\d*|10) MiB +2026-04-\\d\\d"
                 + " +2026-04-1\\d")
@@ -150,7 +150,7 @@ class ForecastCommandTest {
   @Test
   void reportsCapacityToBuyForGivenMonths() throws IOException {
     assertThat(lumeo.ok("forecast --months 6"))
-        .containsPattern("HOST +GROUP +HAS +NEEDS +MISSING +NO FORECAST")
+        .containsPattern("SYSTEM +GROUP +HAS +NEEDS +MISSING +NO FORECAST")
         .containsPattern("here +vg ");
     var soon = needs("forecast vg --months 1");
     var later = needs("forecast vg --months 12");
@@ -187,7 +187,7 @@ class ForecastCommandTest {
                   couldDo("read-random", "read_iops"), couldDo("overwrite-random", "write_iops")));
     }
     assertThat(lumeo.ok("forecast --load"))
-        .containsPattern("HOST +VOLUME +MEASURED +LOAD +EARLY +LIKELY +LATE +CONFIDENCE")
+        .containsPattern("SYSTEM +VOLUME +MEASURED +LOAD +EARLY +LIKELY +LATE +CONFIDENCE")
         .containsPattern(
             "here +vg/home +thin +80 % +2026-03-\\d\\d +2026-03-0[78] +2026-03-\\d\\d");
     assertThat(lumeo.ok("forecast"))

@@ -10,6 +10,7 @@ import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.alerts.channel.NotificationChannelContext;
 import io.lumeo.alerts.metrics.Metric;
 import io.lumeo.cli.lvm.HostFixture;
+import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.service.local.HostResolver;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.thin.volume.PoolFiles;
@@ -78,7 +79,7 @@ class ListCommandsTest {
     assertThat(lumeo.ok("snapshot list")).contains("\nphotos@monday ", "local:vg/home@home-snap");
     assertThat(lumeo.ok("pool list")).contains("\npool ", "local:vg/pool", "images:pool");
     assertThat(lumeo.ok("volume list images:")).hasLineCount(2);
-    assertThat(lumeo.ok("volume list --host images")).hasLineCount(2);
+    assertThat(lumeo.ok("volume list --system images")).hasLineCount(2);
 
     lumeo.addSilentHost();
     var partly = lumeo.run("volume", "list");
@@ -105,11 +106,11 @@ class ListCommandsTest {
     lumeo.ok("pool set --read-only true");
     lumeo.ok("pool set images: --read-only true");
 
-    assertThat(lumeo.ok("host show"))
+    assertThat(lumeo.ok("system show"))
         .contains(
             "'lumeo pool set --read-only false --dir %s'"
                 .formatted(directory.resolve("lumeo-data")));
-    assertThat(lumeo.ok("host show images"))
+    assertThat(lumeo.ok("system show images"))
         .contains(
             "'lumeo pool set --read-only false --dir %s'".formatted(directory.resolve("images")));
   }
@@ -159,7 +160,7 @@ class ListCommandsTest {
     assertThat(lumeo.ok("status")).containsPattern("\npool +warning ");
     write(940);
     assertThat(lumeo.ok("df")).containsPattern("\npool +critical ");
-    assertThat(lumeo.ok("host show")).containsPattern("\npool .* critical ");
+    assertThat(lumeo.ok("system show")).containsPattern("\npool .* critical ");
     assertThat(lumeo.fields("pool show"))
         .containsEntry("state", "ok")
         .containsEntry("status", "critical");
@@ -203,8 +204,7 @@ class ListCommandsTest {
   void reportCoversAllOrOneSystemAndWarnsWithoutAgent() throws IOException, InterruptedException {
     var file = directory.resolve("lumeo.yaml");
     Files.writeString(file, Files.readString(file).replace("images", "lumeo-data"));
-    var parts =
-        new HostResolver(lumeo.processEnvironment()).agentParts(AgentMonitoring.factory("1"));
+    var parts = agentDependencies(lumeo.processEnvironment());
     Agent.open(file, parts).close();
 
     var report = lumeo.run("report", "--config", file.toString());
@@ -217,7 +217,7 @@ class ListCommandsTest {
     Files.writeString(file, Files.readString(file).replace("hosts:\n", pool));
     for (var system : List.of("images:", directory + "/images:")) {
       assertThat(lumeo.run("report", system, "--config", file.toString()).out())
-          .contains("### images", "hosts reachable: 1 of 1")
+          .contains("### images", "systems reachable: 1 of 1")
           .doesNotContain("### lumeo-data");
     }
     lumeo.fails(3, "system far is not in any known configuration", "report far:");
@@ -263,5 +263,14 @@ class ListCommandsTest {
         StandardOpenOption.APPEND);
     assertThat(lumeo.run((command + " images:").split(" ", -1)).out()).contains("95 %");
     assertThat(lumeo.ok(command + " own:")).doesNotContain("95 %");
+  }
+
+  private static Agent.Dependencies agentDependencies(ProcessEnvironment environment) {
+    return new Agent.Dependencies(
+        environment.time(),
+        environment.random(),
+        new HostResolver(environment).hostFactory(),
+        AgentMonitoring.factory("1"),
+        environment.secrets());
   }
 }

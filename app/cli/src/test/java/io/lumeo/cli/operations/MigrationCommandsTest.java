@@ -269,6 +269,6 @@ class MigrationCommandsTest {
     assertThat(stepwise("migration finish here:mail"))
         .contains(
             "is now here:vg/mail, at /dev/vg/mail", "delete it with the tool that created it");
-    assertThat(lumeo.ok("plan list --host here")).doesNotContain("rename");
+    assertThat(lumeo.ok("plan list --system here")).doesNotContain("rename");
   }
 }

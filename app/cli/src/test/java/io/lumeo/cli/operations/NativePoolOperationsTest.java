@@ -116,7 +116,7 @@ class NativePoolOperationsTest {
   }
 
   private List<?> volumes() throws IOException {
-    return (List<?>) lumeo.fields("host show --host images").get("volumes");
+    return (List<?>) lumeo.fields("system show --system images").get("volumes");
   }
 
   private List<String> snapshots() throws IOException {
@@ -129,7 +129,7 @@ class NativePoolOperationsTest {
   }
 
   private long dataBytes() throws IOException {
-    var found = (List<?>) lumeo.fields("host show --host images").get("pools");
+    var found = (List<?>) lumeo.fields("system show --system images").get("pools");
     var data = (Map<?, ?>) ((Map<?, ?>) found.getFirst()).get("data");
     return (Long) data.get("sizeBytes");
   }
@@ -188,11 +188,11 @@ class NativePoolOperationsTest {
 
   @Test
   void forecastDoesNotAdviseExtendingNearlyEmptyStorage() throws IOException {
-    assertThat(lumeo.ok("forecast --host images"))
+    assertThat(lumeo.ok("forecast --system images"))
         .contains("metadata")
         .doesNotContain("To add space");
     write(0, 20, 1);
-    assertThat(lumeo.ok("forecast --host images")).contains("To add space for the data");
+    assertThat(lumeo.ok("forecast --system images")).contains("To add space for the data");
   }
 
   @Test
@@ -240,11 +240,11 @@ class NativePoolOperationsTest {
 
   @Test
   void itIsShownAsAHostIs() {
-    assertThat(lumeo.ok("host show --host images"))
+    assertThat(lumeo.ok("system show --system images"))
         .containsPattern("pool +lumeo-pool +32 MiB")
         .containsPattern("pool/web +thin +64 MiB");
-    assertThat(lumeo.ok("host usage --host images")).contains("pool/web");
-    lumeo.fails(13, "a Lumeo pool", "lvm volume deactivate pool/web --host images");
+    assertThat(lumeo.ok("system usage --system images")).contains("pool/web");
+    lumeo.fails(13, "a Lumeo pool", "lvm volume deactivate pool/web --system images");
   }
 
   @Test
@@ -258,30 +258,31 @@ class NativePoolOperationsTest {
     assertThat(programs).containsExactly(List.of("/bin/quiesce", "web"));
     var first = snapshots().getFirst();
     assertThat(first).startsWith("web-nightly-");
-    assertThat(lumeo.ok("host show --host images"))
+    assertThat(lumeo.ok("system show --system images"))
         .containsPattern(first + " +thin-snapshot .*policy nightly");
     lumeo.now = lumeo.now.plusSeconds(60);
-    assertThat(lumeo.ok("retention explain nightly"))
+    assertThat(lumeo.ok("policy explain nightly"))
         .containsPattern("images +pool/web +" + first + " +\\S+ +.*keep");
 
     assertThat(lumeo.ok("policy run nightly")).containsPattern(first + " +done ");
     assertThat(snapshots()).anyMatch(name -> name.startsWith("lumeo-trash-"));
-    assertThat(lumeo.ok("trash list --host images")).contains(first);
-    lumeo.ok("trash restore pool/" + first + " --host images");
+    assertThat(lumeo.ok("trash list --system images")).contains(first);
+    lumeo.ok("trash restore pool/" + first + " --system images");
     assertThat(snapshots()).hasSize(2).contains(first);
     assertThat(lumeo.ok("audit verify")).contains("are intact");
   }
 
   @Test
   void thePoolGrowsUpToItsMaximum() throws IOException {
-    assertThat(lumeo.ok("grow explain")).containsPattern("images +pool data +nothing ");
+    assertThat(lumeo.ok("auto-extend explain")).containsPattern("images +pool data +nothing ");
     write(0, 28, 7);
-    assertThat(lumeo.ok("grow explain")).containsPattern("images +pool data +grow ");
-    assertThat(lumeo.ok("grow run")).containsPattern("images +pool data +done ");
+    assertThat(lumeo.ok("auto-extend explain")).containsPattern("images +pool data +grow ");
+    assertThat(lumeo.ok("auto-extend run")).containsPattern("images +pool data +done ");
     assertThat(dataBytes()).isEqualTo(40L * MIB);
     write(28, 10, 7);
     lumeo.now = lumeo.now.plus(Duration.ofHours(1));
-    assertThat(lumeo.run("grow", "run").out()).containsPattern("images +pool data +refused ");
+    assertThat(lumeo.run("auto-extend", "run").out())
+        .containsPattern("images +pool data +refused ");
     assertThat(dataBytes()).isEqualTo(40L * MIB);
   }
 
@@ -303,7 +304,7 @@ class NativePoolOperationsTest {
 
   @Test
   void itsLocksAreWhereTheAgentHasThem() {
-    lumeo.ok("volume rename pool/scratch spare --host images");
+    lumeo.ok("volume rename pool/scratch spare --system images");
     assertThat(directory.resolve("state/locks/images")).isDirectory();
   }
 

@@ -237,8 +237,8 @@ class OperationsCommandsTest {
       var problems = ProblemStore.open(agent);
       record.append(AuditEntry.of("agent", "local", "agent.start", AuditResult.DONE, ""));
       host.fill("pool", "90.00");
-      lumeo.ok("grow run --dry-run");
-      lumeo.ok("grow run");
+      lumeo.ok("auto-extend run --dry-run");
+      lumeo.ok("auto-extend run");
       lumeo.ok("volume rename vg/mail post --keep-references");
       record.append(AuditEntry.of("agent", "local", "agent.stop", AuditResult.DONE, ""));
       assertThat(verbs())
@@ -344,14 +344,14 @@ class OperationsCommandsTest {
     host.thin("home-new", "pool", 100)
         .tagged("lumeo.managed", "lumeo.policy=homes", "lumeo.of=" + "h")
         .of("home");
-    var lines = (List<?>) lumeo.json("retention explain");
+    var lines = (List<?>) lumeo.json("policy explain");
     assertThat(lines).hasSize(2);
-    assertThat(lumeo.ok("retention explain homes"))
+    assertThat(lumeo.ok("policy explain homes"))
         .containsPattern("home-new +\\S+ +keep +newest of day")
         .containsPattern("home-snap +\\S+ +keep +it belongs to policy p");
-    lumeo.fails(3, "policy 'x' does not exist", "retention explain x");
+    lumeo.fails(3, "policy 'x' does not exist", "policy explain x");
     lumeo.fails(
-        3, "host 'y' is not configured; configured hosts: here", "retention explain --host y");
+        3, "system 'y' is not configured; configured systems: here", "policy explain --system y");
   }
 
   @Test
@@ -368,14 +368,14 @@ class OperationsCommandsTest {
 
   @Test
   void growthIsExplainedAndDone() throws IOException {
-    assertThat(lumeo.ok("grow explain"))
+    assertThat(lumeo.ok("auto-extend explain"))
         .containsPattern("here +vg/pool data +nothing +")
         .containsPattern("here +vg/pool metadata +nothing +");
     host.fill("pool", "90.00");
-    assertThat(lumeo.ok("grow explain")).containsPattern("here +vg/pool data +grow +");
-    var dry = (List<?>) lumeo.json("grow run --dry-run");
+    assertThat(lumeo.ok("auto-extend explain")).containsPattern("here +vg/pool data +grow +");
+    var dry = (List<?>) lumeo.json("auto-extend run --dry-run");
     assertThat(dry.toString()).contains("lvextend");
-    assertThat(lumeo.ok("grow run")).containsPattern("here +vg/pool data +done +");
+    assertThat(lumeo.ok("auto-extend run")).containsPattern("here +vg/pool data +done +");
     assertThat(host.shape()).contains("pool thin-pool 240");
     assertThat(verbs())
         .containsExactly(
@@ -388,19 +388,19 @@ class OperationsCommandsTest {
     Files.writeString(
         file, Files.readString(file).replace("step: 20%", "step: 20%\n    leadTime: 1d"));
     host.fill("pool", "50.00");
-    assertThat(lumeo.run("grow", "run").err()).isEmpty();
-    assertThat(lumeo.ok("grow explain")).containsPattern("here +vg/pool data +nothing +");
+    assertThat(lumeo.run("auto-extend", "run").err()).isEmpty();
+    assertThat(lumeo.ok("auto-extend explain")).containsPattern("here +vg/pool data +nothing +");
     measureABurst();
-    assertThat(lumeo.ok("grow explain"))
+    assertThat(lumeo.ok("auto-extend explain"))
         .containsPattern("here +vg/pool data +grow +")
         .containsPattern("here +vg/pool metadata +nothing +");
-    assertThat(lumeo.ok("grow run")).containsPattern("here +vg/pool data +done +");
+    assertThat(lumeo.ok("auto-extend run")).containsPattern("here +vg/pool data +done +");
     assertThat(lumeo.ok("policy run homes --dry-run")).containsPattern("here +vg/home +dry-run +");
   }
 
   /// Records a fill rate of 20 MiB a minute, which fills the pool in 20 minutes.
   private void measureABurst() throws IOException {
-    var pools = (List<?>) lumeo.fields("host show").get("pools");
+    var pools = (List<?>) lumeo.fields("system show").get("pools");
     var uuid =
         pools.stream()
             .map(Map.class::cast)
@@ -527,7 +527,7 @@ class OperationsCommandsTest {
     assertThat(lumeo.ok("policy list"))
         .containsPattern("COPIED UP TO\\n")
         .containsPattern("homes .* 2026-03-01T11:00:00Z\\n");
-    assertThat(lumeo.ok("retention explain homes.on.backup --host here")).contains("SNAPSHOT");
+    assertThat(lumeo.ok("policy explain homes.on.backup --system here")).contains("SNAPSHOT");
   }
 
   @Test
@@ -595,7 +595,8 @@ class OperationsCommandsTest {
   void doctorAccountsForAutoExtend() throws IOException {
     host.thin("much", "pool", 4000);
     assertThat(lumeo.run("doctor", "--config", "none").out())
-        .contains("lumeo pool set vg/pool --auto-extend-at 70 --auto-extend-by 20 --config none");
+        .contains(
+            "lumeo pool set vg/pool --auto-extend-at 70 --auto-extend-step 20% --config none");
     assertThat(lumeo.run("doctor", "--config", "none", "--output", "json").out())
         .contains("\"set-auto-extend\"", "\"thresholdPercent\"");
     assertThat(lumeo.run("doctor").out())
@@ -652,7 +653,7 @@ class OperationsCommandsTest {
     assertThat(lumeo.ok("audit list")).contains("silence.create");
     lumeo.fails(3, "no agent has run yet", "alerts list");
     lumeo.fails(2, "is not a known rule", "alerts silence --for 2h --rule no-such-rule --reason x");
-    lumeo.fails(2, "is not a known host", "alerts silence --for 2h --on hera --reason x");
+    lumeo.fails(2, "is not a known system", "alerts silence --for 2h --on hera --reason x");
     lumeo.fails(2, "invalid pattern", "alerts silence --for 2h --object a( --reason x");
   }
 
@@ -694,13 +695,11 @@ class OperationsCommandsTest {
   }
 
   @Test
-  void anAgentOfThisStateIsNotStartedTwice() throws IOException {
+  void tuningIsRefusedWhileAnAgentRuns() throws IOException {
     Files.createDirectories(directory.resolve("state"));
     try (var _ = StateDatabase.open(state())) {
-      lumeo.fails(7, "an agent is already running for this configuration (process ", "agent");
       lumeo.fails(7, "would distort the results", "tune layout --group vg");
     }
-    lumeo.fails(3, "does not exist", "agent --config " + directory.resolve("no.yaml"));
   }
 
   @Test
@@ -738,17 +737,17 @@ class OperationsCommandsTest {
       var outcome = lumeo.run(what, "explain");
       assertThat(outcome.out())
           .contains("here")
-          .isEqualTo(lumeo.run(what, "explain", "--host", "here").out());
-      assertThat(outcome.err()).startsWith("lumeo: skipping host silent: ");
+          .isEqualTo(lumeo.run(what, "explain", "--system", "here").out());
+      assertThat(outcome.err()).startsWith("lumeo: skipping system silent: ");
       assertThat(outcome.exitCode()).isEqualTo(6);
-      lumeo.fails(9, "does not answer", what + " explain --host silent");
+      lumeo.fails(9, "does not answer", what + " explain --system silent");
     }
   }
 
   @Test
   void aHostThatDoesNotAnswerKeepsNoOtherFromItsTurn() {
     host.inject(SimulatedHost.InjectedFault.UNREACHABLE, 0);
-    var grown = lumeo.run("grow", "run");
+    var grown = lumeo.run("auto-extend", "run");
     assertThat(grown.exitCode()).isEqualTo(15);
     assertThat(grown.out()).containsPattern("here +- +failed +");
   }

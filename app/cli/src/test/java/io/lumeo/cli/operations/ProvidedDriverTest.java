@@ -57,6 +57,7 @@ class ProvidedDriverTest {
         """
             .formatted(directory));
 
-    assertThat(lumeo.ok("host show --host third")).containsPattern("shelf +volume-group +1 GiB");
+    assertThat(lumeo.ok("system show --system third"))
+        .containsPattern("shelf +volume-group +1 GiB");
   }
 }

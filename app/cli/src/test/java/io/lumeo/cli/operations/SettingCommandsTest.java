@@ -57,14 +57,17 @@ class SettingCommandsTest {
   @Test
   void aGrowthRuleIsSetChangedAndRemoved() {
     assertThat(lumeo.ok("volume list here:")).contains("FS USE", "MOUNTED ON", " /mail");
-    assertThat(edit("grow set here:vg/mail --step 300MB --maximum 900Gi"))
+    assertThat(edit("volume set here:vg/mail --auto-extend-step 300MB --auto-extend-max 900Gi"))
         .contains("by 300M", "80 %", "up to 900 GiB");
     assertThat(edit("grow set here:vg/mail --threshold 70")).contains("by 300M", "70 %");
-    assertThat(lumeo.ok("grow explain")).contains("vg/mail");
+    assertThat(lumeo.ok("auto-extend explain")).contains("vg/mail");
     lumeo.fails(2, "larger maximum", "grow set here:vg/mail --maximum 1M");
-    lumeo.fails(4, "is not mounted", "grow set demo:v");
+    lumeo.fails(4, "is not mounted", "volume set demo:v --auto-extend");
 
-    lumeo.ok("grow remove mail");
+    lumeo.fails(2, "needs a unit", "volume set here:vg/mail --auto-extend-step 20");
+    lumeo.fails(2, "set them separately", "volume set here:vg/mail --auto-extend --quota 1G");
+    lumeo.fails(2, "cannot be combined", "volume set here:vg/mail --auto-extend --no-auto-extend");
+    lumeo.ok("volume set mail --no-auto-extend");
     assertThat(directory.resolve("conf.d/growth.yaml")).doesNotExist();
   }
 
@@ -99,7 +102,7 @@ class SettingCommandsTest {
         "policies: [{id: p, volumes: [{name: v}], schedule: '@hourly', retention: {hourly: 24}}]");
 
     assertThat(lumeo.ok("config check"))
-        .contains("2 hosts, 1 policy,", "24 hourly, 7 daily, 4 weekly, 12 monthly");
+        .contains("2 systems, 1 policy,", "24 hourly, 7 daily, 4 weekly, 12 monthly");
   }
 
   @Test
@@ -108,11 +111,11 @@ class SettingCommandsTest {
         .contains("the last 24", "30 d");
     lumeo.ok("policy run v");
     lumeo.now = lumeo.now.plus(Duration.ofDays(8000));
-    assertThat(lumeo.ok("retention explain")).doesNotContain("was deleted");
+    assertThat(lumeo.ok("policy explain")).doesNotContain("was deleted");
 
     lumeo.ok("volume delete demo:v --now --yes");
 
-    assertThat(lumeo.ok("retention explain")).contains("its volume was deleted");
+    assertThat(lumeo.ok("policy explain")).contains("its volume was deleted");
   }
 
   private String edit(String line) {

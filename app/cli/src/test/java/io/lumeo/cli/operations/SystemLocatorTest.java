@@ -57,7 +57,7 @@ class SystemLocatorTest {
   void aSystemIsANameAnSshHostLocalOrADirectory() throws StorageSystemException, IOException {
     configure();
     assertThat(nameOf("")).isEqualTo(nameOf("local")).isEqualTo("here");
-    assertThat(nameOf("db1")).isEqualTo(nameOf("", "--host", "database")).isEqualTo("database");
+    assertThat(nameOf("db1")).isEqualTo(nameOf("", "--system", "database")).isEqualTo("database");
     assertThat(nameOf("web9")).isEqualTo("ssh-web9");
     assertThat(nameOf(pool.toString())).isEqualTo("images");
     lumeo.environment.put("PWD", directory.toString());
@@ -83,7 +83,7 @@ class SystemLocatorTest {
     assertThat(locator().all(warnings::add))
         .map(ResolvedStorageSystem::prefix)
         .containsExactly("", "here", "database");
-    assertThat(locator("--host", "db1").all(warnings::add)).hasSize(1);
+    assertThat(locator("--system", "db1").all(warnings::add)).hasSize(1);
     assertThat(warnings).isEmpty();
 
     Files.writeString(directory.resolve("lumeo.yaml"), "hots: []\n");

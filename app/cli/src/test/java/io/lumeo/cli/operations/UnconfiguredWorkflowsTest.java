@@ -171,7 +171,7 @@ class UnconfiguredWorkflowsTest {
         .contains("created a pool of", "1 MiB transferred, a full copy");
 
     write(64 << 10, 2);
-    var second = lumeo.ok("volume copy photos " + backup);
+    var second = lumeo.ok("snapshot copy photos " + backup);
     assertThat(second)
         .contains("took snapshot photos@photos-", "64 KiB transferred, incremental from monday")
         .doesNotContain("created a pool");
@@ -203,7 +203,7 @@ class UnconfiguredWorkflowsTest {
         .doesNotContain("sector");
     assertThat(lumeo.ok("snapshot copy photos@monday db2:vg/pool --dry-run"))
         .contains("sector", "512", "4096");
-    assertThat(lumeo.ok("volume copy photos db2:vg/pool --dry-run"))
+    assertThat(lumeo.ok("snapshot copy photos db2:vg/pool --dry-run"))
         .contains("sector", "512", "4096");
   }
 

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class StoragePoolViewTest {
   private static final HealthOverview STATUSES = new HealthOverview(List.of(), List.of());
   private static final RemedyCommandTarget DB1 =
-      new RemedyCommandTarget(List.of("--host", "db1"), HostShell.LOCAL);
+      new RemedyCommandTarget(List.of("--system", "db1"), HostShell.LOCAL);
 
   @Test
   void theCommandInAReasonNamesItsSystem() {
@@ -28,7 +28,7 @@ class StoragePoolViewTest {
     var failed = JsonRecordMapper.with(inventory.pools().getFirst(), "health", health);
 
     assertThat(StoragePoolView.of(inventory, failed, STATUSES, DB1).healthReason())
-        .isEqualTo("it has failed; run '%s --host db1'", RemedyAction.CHECK_POOL.of().command());
+        .isEqualTo("it has failed; run '%s --system db1'", RemedyAction.CHECK_POOL.of().command());
   }
 
   @Test

@@ -208,7 +208,7 @@ class ClusterHealthCheckTest {
         new ClusterInventoryMapper(status)
             .of("c", new VolumePage(List.of(), 1, false), Instant.EPOCH);
     var advisor =
-        new RemedyAdvisor(inventory, _ -> fail("nothing is planned"), List.of("--host", "c"));
+        new RemedyAdvisor(inventory, _ -> fail("nothing is planned"), List.of("--system", "c"));
 
     var problems = ClusterHealthCheck.of(status).result(advisor, silences, List.of()).problems();
 
@@ -216,9 +216,9 @@ class ClusterHealthCheckTest {
     assertThat(problems)
         .map(problem -> problem.remedies().getFirst().line())
         .containsExactly(
-            "End the maintenance: end-maintenance d1 --host c",
-            "List the extents: show-restore --host c",
-            "Recover the files: recover-files --host c");
+            "End the maintenance: end-maintenance d1 --system c",
+            "List the extents: show-restore --system c",
+            "Recover the files: recover-files --system c");
   }
 
   @Test

@@ -126,7 +126,7 @@ public record VolumeMigration(PolicySettings policy, MigrationSettings settings)
     return configuration.hosts().stream()
         .filter(host -> host.name().equals(name))
         .findFirst()
-        .orElseThrow(() -> new NotFound("the configuration has no host '%s'".formatted(name)));
+        .orElseThrow(() -> new NotFound("the configuration has no system '%s'".formatted(name)));
   }
 
   /// The volume that moves, unless it was deleted.

@@ -110,7 +110,7 @@ record BackupMaintenance(
                 .apply(drill.to().get())
                 .orElseThrow(() ->
                     new StorageSystemException.Unreachable(
-                        "host %s is not managed yet".formatted(drill.to().get())));
+                        "system %s is not managed yet".formatted(drill.to().get())));
     SnapshotCopyRun.checkReadable(host);
     var applier = destination.run().audit().applier();
     var tag = VolumeTags.drill(destination.settings().id() + ":" + context.name());

@@ -275,7 +275,7 @@ public final class SnapshotReplicator {
               .apply(settings.to())
               .orElseThrow(() ->
                   new Unreachable(
-                      "destination host %s is not managed yet".formatted(settings.to())));
+                      "destination system %s is not managed yet".formatted(settings.to())));
       return SnapshotCopyTarget.on(target, settings.pool());
     }
 

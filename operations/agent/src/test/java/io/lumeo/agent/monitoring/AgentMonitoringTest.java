@@ -320,7 +320,7 @@ class AgentMonitoringTest {
       assertThat(harness.notifications())
           .singleElement()
           .asString()
-          .contains("Host db1 is not responding", "critical");
+          .contains("System db1 is not responding", "critical");
       harness.restart();
       harness.polls(20);
       assertThat(harness.notifications()).as("told once").isEmpty();
@@ -571,7 +571,7 @@ class AgentMonitoringTest {
       harness.hosts.add(HostFixture.host("web1"));
       harness.unreachable.add(down);
       harness.polls(20);
-      assertThat(harness.notifications().toString()).contains("Host db1 is not responding");
+      assertThat(harness.notifications().toString()).contains("System db1 is not responding");
       harness.restart();
       harness.unreachable.clear(); // its first poll is slow
       harness.polls(20);
@@ -579,7 +579,7 @@ class AgentMonitoringTest {
       harness.hosts.add(down);
       harness.polls(20);
       assertThat(harness.notifications().toString())
-          .contains("resolved", "Host db1 is not responding");
+          .contains("resolved", "System db1 is not responding");
     }
   }
 
@@ -667,14 +667,14 @@ class AgentMonitoringTest {
           .as("web1 was never looked at, and may have what 'typo' means")
           .singleElement()
           .asString()
-          .contains("Policy gone matches no volume on any host")
+          .contains("Policy gone matches no volume on any system")
           .contains("show-policy gone");
       harness.runs.selected(RecurringHostJob.snapshot("typo"), "web1", 0);
       harness.runs.selected(RecurringHostJob.snapshot("gone"), "db1", 1);
       harness.polls(70);
       assertThat(harness.notifications().toString())
           .contains("resolved")
-          .contains("Policy typo matches no volume on any host")
+          .contains("Policy typo matches no volume on any system")
           .doesNotContain("Policy one", "Policy off");
     }
   }
@@ -698,7 +698,7 @@ class AgentMonitoringTest {
       harness.hosts.add(host);
       harness.polls(62);
       assertThat(harness.notifications().toString())
-          .contains("Growth rule typo matches nothing on any host")
+          .contains("Growth rule typo matches nothing on any system")
           .contains("Removed policy no-more has left 1 snapshots on db1")
           .contains("Metadata of thin pool vg0/thin on db1 is sufficient for only 83")
           .doesNotContain("Growth rule later");

@@ -62,7 +62,7 @@ class ReportSchedulerTest {
           .containsExactly("report-weekly-20260302T070000Z.html");
       assertThat(Files.readString(reports().getFirst()))
           .contains("db1", "vg0/thin", "vg0/thin/data")
-          .contains("web1", "The host has never responded.");
+          .contains("web1", "The system has never responded.");
       assertThat(harness.notifications())
           .singleElement()
           .asString()

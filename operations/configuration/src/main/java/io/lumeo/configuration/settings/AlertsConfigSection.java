@@ -53,7 +53,7 @@ public final class AlertsConfigSection {
   private static final ConfigSection<Silence> SILENCE =
       ConfigSection.of(
               Silence.class, "silence", "A period during which matching alerts are not sent")
-          .withDefault("host", ConfigScalarTypes.HOSTS, "'*'", "host name or pattern")
+          .withDefault("host", ConfigScalarTypes.HOSTS, "'*'", "system name or pattern")
           .withDefault(
               "object", ConfigScalarTypes.PATH_GLOB, "'*'", "pool or volume name or pattern")
           .withDefault(

@@ -57,11 +57,11 @@ public record BackupSettings(
             .optional(
                 "to",
                 ConfigScalarTypes.reference(ConfigParseContext.Namespace.HOST),
-                "the host to restore to (default: the volume's host)")
+                "the system to restore to (default: the volume's system)")
             .optional(
                 "pool",
                 SnapshotCopySettings.THIN_POOL,
-                "the thin pool to restore to; required only if the host has several");
+                "the thin pool to restore to; required only if the system has several");
   }
 
   /// Yields the unbound values, because the id and the time zone depend on the policy.

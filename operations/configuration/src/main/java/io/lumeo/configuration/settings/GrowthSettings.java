@@ -55,7 +55,7 @@ public record GrowthSettings(
               ConfigScalarTypes.declaration(
                   ConfigParseContext.Namespace.GROWTH, ConfigScalarTypes.NAME),
               "the rule name, used in messages")
-          .withDefault("host", ConfigScalarTypes.HOSTS, "'*'", "host name or pattern")
+          .withDefault("host", ConfigScalarTypes.HOSTS, "'*'", "system name or pattern")
           .optional(
               "pool",
               ConfigScalarTypes.PATH_GLOB,

@@ -55,7 +55,7 @@ public record HostSettings(String name, Location location) {
   ///
   /// @param configurationOptions the options that select its configuration
   public RemedyCommandTarget namedTarget(List<String> configurationOptions) {
-    var options = new ArrayList<>(List.of("--host", name));
+    var options = new ArrayList<>(List.of("--system", name));
     options.addAll(configurationOptions);
     return commandTarget(options);
   }
@@ -261,7 +261,7 @@ public record HostSettings(String name, Location location) {
             "name",
             ConfigScalarTypes.declaration(
                 ConfigParseContext.Namespace.HOST, ConfigScalarTypes.NAME),
-            "the host name, used by other sections")
+            "the system name, used by other sections")
         .required("kind", ConfigScalarTypes.kind(kind), "the storage system type");
   }
 

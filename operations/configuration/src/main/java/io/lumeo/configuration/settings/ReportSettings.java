@@ -44,7 +44,7 @@ public record ReportSettings(
               ConfigListType.atLeastOne(ConfigScalarTypes.HOSTS),
               List.of(Glob.ANY),
               "['*']",
-              "host names or patterns")
+              "system names or patterns")
           .list(
               "channels",
               CHANNEL,

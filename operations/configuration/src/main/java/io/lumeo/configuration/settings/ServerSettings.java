@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/// The settings of `lumeo serve`.
+/// The settings of `lumeo up --config`.
 ///
 /// @param names its host names besides its address; any other in a request suggests DNS rebinding
 public record ServerSettings(

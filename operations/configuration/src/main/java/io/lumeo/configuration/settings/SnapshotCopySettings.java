@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/// The settings for replicating a policy's snapshots to another host.
+/// The settings for replicating a policy's snapshots to another system.
 ///
 /// @param id the derived policy id that owns them at the destination: `databases.on.backup`
 /// @param pool the destination thin pool, `vg0/thin`; empty if the host has only one
@@ -39,13 +39,15 @@ public record SnapshotCopySettings(
   /// Yields the unbound values, because the id and the checks depend on the policy.
   static final ConfigSection<ConfigValues> SECTION =
       new ConfigSection<>(
-              "copies", "Replication of a policy's snapshots to another host", values -> values)
+              "copies", "Replication of a policy's snapshots to another system", values -> values)
           .required(
               "to",
               ConfigScalarTypes.reference(ConfigParseContext.Namespace.HOST),
-              "the name of the destination host")
+              "the name of the destination system")
           .optional(
-              "pool", THIN_POOL, "the destination thin pool; required only if the host has several")
+              "pool",
+              THIN_POOL,
+              "the destination thin pool; required only if the system has several")
           .section(
               "retention",
               RetentionConfigSection.SECTION,

@@ -10,7 +10,7 @@ public record VolumeSelector(Glob host, Glob pool, Glob name, List<String> tags)
   static final ConfigSection<VolumeSelector> SECTION =
       ConfigSection.of(
               VolumeSelector.class, "selector", "A volume selector; all conditions must match")
-          .withDefault("host", ConfigScalarTypes.HOSTS, "'*'", "host name or pattern")
+          .withDefault("host", ConfigScalarTypes.HOSTS, "'*'", "system name or pattern")
           .withDefault(
               "pool",
               ConfigScalarTypes.PATH_GLOB,

@@ -31,7 +31,7 @@ public final class ConfigParseContext {
 
   /// The kinds of names that can be referred to.
   public enum Namespace {
-    HOST("host"),
+    HOST("system"),
     POLICY("policy"),
     REPOSITORY("repository"),
     GROWTH("growth rule"),

@@ -83,7 +83,7 @@ public record SelectedCluster(
     var first = clusters.getFirst();
     if (clusters.size() > 1 && !first.prefix().isEmpty()) {
       throw new StorageSystemException.InvalidArgument(
-          "several clusters found; select one with --host: "
+          "several clusters found; select one with --system: "
               + String.join(", ", clusters.stream().map(ResolvedStorageSystem::prefix).toList()));
     }
     return located(context, first);

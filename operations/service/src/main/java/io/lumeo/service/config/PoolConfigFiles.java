@@ -241,7 +241,7 @@ public final class PoolConfigFiles {
     return hostOf(configuration, pool)
         .orElseThrow(() ->
             new StorageException.NotFound(
-                ("the configuration has no host with directory %s; omit --config to use the"
+                ("the configuration has no system with directory %s; omit --config to use the"
                         + " pool's own configuration")
                     .formatted(pool)));
   }

@@ -49,7 +49,7 @@ public final class PoolDirectoryLocator {
         ? Optional.empty()
         : Optional.of(
             ("the pool in %s belongs to user %s and must be selected explicitly; use --dir"
-                    + " for that pool, or --host local for this host")
+                    + " for that pool, or --system local for this host")
                 .formatted(dir, Files.getOwner(dir).getName()));
   }
 

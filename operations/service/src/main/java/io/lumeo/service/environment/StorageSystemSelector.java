@@ -106,7 +106,7 @@ public record StorageSystemSelector(
 
   /// The options by which another command finds the same host.
   ///
-  /// @param system that was named in place of `--host`, or empty
+  /// @param system that was named in place of `--system`, or empty
   public List<String> hostArguments(String system) {
     return hostArguments(system, configuration);
   }
@@ -116,7 +116,7 @@ public record StorageSystemSelector(
     var arguments = new ArrayList<String>();
     var name = system.isEmpty() ? host.orElse(null) : system;
     if (name != null) {
-      arguments.addAll(List.of("--host", name));
+      arguments.addAll(List.of("--system", name));
     }
     if (sudo) {
       arguments.add("--sudo");

@@ -98,7 +98,8 @@ public record ConfigurationLocator(ProcessEnvironment environment, StorageSystem
     var candidates = HostResolver.selectByName(name, configuration.hosts());
     if (candidates.size() != 1) {
       throw new StorageException.InvalidArgument(
-          "the configuration has %d hosts; specify one as HOST:NAME".formatted(candidates.size()));
+          "the configuration has %d systems; specify one as SYSTEM:NAME"
+              .formatted(candidates.size()));
     }
     return candidates.getFirst();
   }

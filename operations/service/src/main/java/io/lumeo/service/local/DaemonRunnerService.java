@@ -1,43 +1,18 @@
 package io.lumeo.service.local;
 
-import io.lumeo.agent.MonitoringListener;
-import io.lumeo.agent.process.AgentProcess;
 import io.lumeo.agent.process.SystemdNotifier;
-import io.lumeo.block.StorageException;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.helper.RootHelperServer;
 import io.lumeo.host.HostDaemon;
-import io.lumeo.service.config.ConfigurationFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Consumer;
 
-/// Runs the agent or the root helper in this process until it is stopped.
+/// Runs the root helper in this process until it is stopped.
 public record DaemonRunnerService(LocalServiceContext context) {
-  /// Runs the agent.
-  ///
-  /// @param started receives the configuration file before the agent starts
-  /// @throws StorageException.Busy if another agent has the state
-  /// @throws IOException if the configuration or the state database cannot be accessed
-  /// @throws InterruptedException if the thread is interrupted
-  public void runAgent(MonitoringListener.Factory monitoring, Consumer<Path> started)
-      throws IOException, InterruptedException {
-    var environment = context.environment();
-    var file = ConfigurationFile.of(context.selector().configuration(), environment);
-    var other = environment.agentPid(file.read());
-    if (other.isPresent()) {
-      throw new StorageException.Busy(
-          "an agent is already running for this configuration (process %d); stop it first"
-              .formatted(other.getAsLong()));
-    }
-    started.accept(file.path());
-    context.requester().stop().arm();
-    AgentProcess.run(file.path(), new HostResolver(environment).agentParts(monitoring));
-  }
 
   /// Runs the root helper.
   ///

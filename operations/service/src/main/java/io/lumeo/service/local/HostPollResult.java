@@ -57,7 +57,7 @@ public record HostPollResult(PollResult result, @Nullable StorageSystemException
     if (isOnly) {
       throw failure;
     }
-    requester.warn("skipping host %s: %s".formatted(name, failure.getMessage()));
+    requester.warn("skipping system %s: %s".formatted(name, failure.getMessage()));
     return Optional.empty();
   }
 

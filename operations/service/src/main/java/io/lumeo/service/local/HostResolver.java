@@ -5,7 +5,6 @@ import io.lumeo.agent.BlockDeviceMapping;
 import io.lumeo.agent.InstallationId;
 import io.lumeo.agent.InstrumentedCommandRunner;
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.MonitoringListener;
 import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
@@ -75,12 +74,6 @@ public final class HostResolver {
     };
   }
 
-  /// The parts of an agent that runs in this environment.
-  public Agent.Dependencies agentParts(MonitoringListener.Factory monitoring) {
-    return new Agent.Dependencies(
-        environment.time(), environment.random(), hostFactory(), monitoring, environment.secrets());
-  }
-
   /// Returns a function that binds hosts to the configuration's installation, so that manually
   /// created volumes are tagged like those of policies.
   ///
@@ -105,7 +98,7 @@ public final class HostResolver {
         hosts.stream().filter(host -> wanted == null || host.name().equals(wanted)).toList();
     if (found.isEmpty() && wanted != null) {
       throw new StorageException.NotFound(
-          "host '%s' is not configured; configured hosts: %s"
+          "system '%s' is not configured; configured systems: %s"
               .formatted(
                   wanted, String.join(", ", hosts.stream().map(HostSettings::name).toList())));
     }

@@ -70,7 +70,7 @@ public record LocalConfigAndStateService(LocalServiceContext context) {
           "%s is valid: %s, %s, %s, %s, %s"
               .formatted(
                   file,
-                  HumanFormat.count(hosts, "host"),
+                  HumanFormat.count(hosts, "system"),
                   HumanFormat.count(policies, "policy"),
                   HumanFormat.count(growthRules, "growth rule"),
                   HumanFormat.count(channels, "channel"),

@@ -162,7 +162,8 @@ public record StorageSystemLocator(ProcessEnvironment environment, StorageSystem
     var catalog = options.catalog();
     if (Stream.of(options.directory(), options.host(), catalog).filter(Optional::isPresent).count()
         > 1) {
-      throw new StorageException.InvalidArgument("--dir, --host and --meta are mutually exclusive");
+      throw new StorageException.InvalidArgument(
+          "--dir, --system and --meta are mutually exclusive");
     }
     if (options.host().isPresent()) {
       return host("", options.host().get());

@@ -32,7 +32,7 @@ public record SilenceScope(@Nullable String host, @Nullable String object, @Null
 
   /// A misspelled host would silence nothing.
   void requireKnownHost(Configuration configuration) throws StorageException {
-    requireMatch("host", host, configuration.hosts().stream().map(HostSettings::name).toList());
+    requireMatch("system", host, configuration.hosts().stream().map(HostSettings::name).toList());
   }
 
   /// Whether a silence has exactly this scope, or names values within it, as the silence of one

@@ -40,17 +40,13 @@ public record GrowthRuleService(ServiceContext context) {
       String step,
       @Nullable Long maximumBytes) {
     static GrowthRuleView of(GrowthSettings rule) {
-      var step =
-          switch (rule.step()) {
-            case SizeOrPercent.Bytes(var bytes) -> size(bytes);
-            case SizeOrPercent.Percent(var percent) -> percent + "%";
-          };
+
       return new GrowthRuleView(
           rule.name(),
           rule.host().text(),
           rule.target().glob().text(),
           rule.thresholdPercent(),
-          step,
+          format(rule.step()),
           rule.maximumBytes().orElse(null));
     }
   }
@@ -135,6 +131,14 @@ public record GrowthRuleService(ServiceContext context) {
       }
       return GrowthRuleView.of(rule);
     }
+  }
+
+  /// Formats a step as in the configuration: `20%` or `10G`.
+  public static String format(SizeOrPercent step) {
+    return switch (step) {
+      case SizeOrPercent.Bytes(var bytes) -> size(bytes);
+      case SizeOrPercent.Percent(var percent) -> percent + "%";
+    };
   }
 
   /// Reads no system, since the volume may be gone.

@@ -23,6 +23,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -114,11 +115,13 @@ public record MaintenanceService(LocalServiceContext context) {
             .filter(settings -> name == null || settings.name().equals(name))
             .toList();
     if (trims.isEmpty()) {
-      throw name == null
-          ? new StorageException.NotFound(
-              "no trim schedules are configured",
-              RemedyAction.TRIM_VOLUME.of().withInstruction("'{command}' trims one volume"))
-          : new StorageException.NotFound("trim schedule '%s' does not exist".formatted(name));
+      throw new StorageException.NotFound(
+          name == null
+              ? "no trim schedules are configured"
+              : "trim schedule '%s' does not exist".formatted(name),
+          RemedyAction.TRIM_VOLUME
+              .of(Objects.requireNonNullElse(name, ""))
+              .withInstruction("'{command}' trims one volume"));
     }
     return trims;
   }

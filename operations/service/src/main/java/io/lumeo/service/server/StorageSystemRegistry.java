@@ -25,7 +25,7 @@ public final class StorageSystemRegistry {
 
   private final Path state;
 
-  /// @param pool the served pool, used where the configuration has no host with its directory
+  /// @param pool the served pool, used where the configuration has no system with its directory
   /// @param state the state directory of that pool
   public StorageSystemRegistry(
       Optional<AgentFacade> managed, Optional<ManagedHost> pool, Path state) {

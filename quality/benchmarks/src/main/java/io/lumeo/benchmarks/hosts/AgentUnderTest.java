@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/// Runs `lumeo agent` on a host that replays recorded output.
+/// Runs `lumeo up --agent-only` on a host that replays recorded output.
 final class AgentUnderTest implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
   private static final Duration BETWEEN_QUESTIONS = Duration.ofMillis(100);
@@ -45,7 +45,7 @@ final class AgentUnderTest implements AutoCloseable {
             """
                     .formatted(directory, port)
                 + settings);
-    var command = host.on(lumeo.toString(), "agent", "--config=" + configuration);
+    var command = host.on(lumeo.toString(), "up", "--agent-only", "--config=" + configuration);
     var program =
         BenchmarkSubprocess.start(
             directory.resolve("state/state.db"), directory.resolve("agent.log"), command);

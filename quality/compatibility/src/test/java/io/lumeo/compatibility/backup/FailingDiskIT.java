@@ -85,7 +85,7 @@ class FailingDiskIT {
     var copies = directory.resolve("copies");
     rig.ok("snapshot create v@s");
     try (var _ = failing(BAD_SECTOR)) {
-      for (var command : List.of("backup create v@s REPO", "volume copy v@s " + copies)) {
+      for (var command : List.of("backup create v@s REPO", "snapshot copy v@s " + copies)) {
         assertThat(rig.lumeo(command).stderr()).contains("--salvage");
         assertThat(damaged(command + " --salvage")).contains(BAD_PAGE);
       }
@@ -195,7 +195,7 @@ class FailingDiskIT {
     var moved = directory.resolve("moved");
     try (var _ = failing(BAD_SECTOR);
         var server = LumeoUpProcess.in(rig.pool)) {
-      assertThat(damaged("volume copy v --salvage " + directory.resolve("copies")))
+      assertThat(damaged("snapshot copy v --salvage " + directory.resolve("copies")))
           .contains(BAD_PAGE);
       assertThat(rig.lumeo("doctor").stdout()).contains("flush errors", "v is damaged");
 

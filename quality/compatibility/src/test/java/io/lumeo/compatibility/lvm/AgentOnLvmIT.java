@@ -4,7 +4,6 @@ import static io.lumeo.compatibility.lvm.LvmGuest.MIB;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Durations.ONE_SECOND;
 
-import io.lumeo.agent.monitoring.AgentMonitoring;
 import io.lumeo.compatibility.AcceleratedClock;
 import io.lumeo.compatibility.HostShell;
 import io.lumeo.compatibility.RecordingWebhook;
@@ -12,6 +11,7 @@ import io.lumeo.forecasts.MetricsPoll;
 import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.TimeSeriesStore;
+import io.lumeo.server.ServedHost;
 import io.lumeo.state.StateDatabase;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -39,8 +39,8 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.json.JsonMapper;
 
-/// Tests `lumeo agent` on a host whose pools, snapshot stores, file systems and volume groups fill
-/// up, with writers on ext4 and XFS. The agent must alert in time and extend as its rules allow.
+/// Tests the agent on a host whose pools, snapshot stores, file systems and volume groups fill up,
+/// with writers on ext4 and XFS. The agent must alert in time and extend as its rules allow.
 ///
 /// The agent's clock runs faster than the guest's, to shorten its waits. Fill rates follow the
 /// guest's pace, regardless of machine load.
@@ -56,11 +56,10 @@ class AgentOnLvmIT {
 
   @TempDir static Path directory;
 
-  private final StringBuilder said = new StringBuilder();
   private LvmGuest guest;
   private RecordingWebhook alerts;
   private HostShell shell;
-  private Thread agent;
+  private ServedHost agent;
 
   @BeforeAll
   void startTheAgent() throws IOException {
@@ -69,11 +68,9 @@ class AgentOnLvmIT {
     prepare();
     Files.writeString(directory.resolve("lumeo.yaml"), configuration());
     rememberTheLastDays();
-    shell =
-        new HostShell(
-            guest.rig, directory, new AcceleratedClock(SPEED), AgentMonitoring.factory("test"));
+    shell = new HostShell(guest.rig, directory, new AcceleratedClock(SPEED));
     shell.run("lumeo pool create --data-size 256MiB --dir " + elsewhere(), "another pool");
-    agent = Thread.ofPlatform().name("agent").start(() -> shell.lumeo("agent", said));
+    agent = new ServedHost(directory.resolve("lumeo.yaml"), shell.processEnvironment());
   }
 
   /// Returns a native pool that stands in for another machine.
@@ -316,7 +313,7 @@ class AgentOnLvmIT {
 
     guest.shell("rm /mnt/thin/burst; sync -f /mnt/thin");
     var before = status("pool").usedBytes();
-    assertThat(shell.run("lumeo trim back", "trim")).contains("vg/thin");
+    assertThat(shell.run("lumeo volume trim --schedule back", "trim")).contains("vg/thin");
     assertThat(status("pool").usedBytes()).isLessThan(before - 60 * MIB);
     guest.shell("umount /mnt/thin /mnt/thinx");
   }
@@ -437,7 +434,7 @@ class AgentOnLvmIT {
     assertThat(awaitDone("grow.delegate", guest.uuid("left")))
         .as("the agent tells LVM itself")
         .anyMatch(why -> why.contains("extends it by 20 % when it is 70 % full"));
-    shell.run("lumeo pool set vg/own --auto-extend-at 70 --auto-extend-by 20", "autoextend");
+    shell.run("lumeo pool set vg/own --auto-extend-at 70 --auto-extend-step 20%", "autoextend");
     run(
         """
         dd if=/dev/urandom of=/dev/vg/inown bs=1M count=36 conv=fsync
@@ -457,11 +454,10 @@ class AgentOnLvmIT {
   }
 
   @AfterAll
-  void theRecordOfItAllIsIntact() throws InterruptedException {
+  void theRecordOfItAllIsIntact() throws IOException {
     try (var _ = guest;
         var _ = alerts) {
-      agent.interrupt();
-      agent.join();
+      agent.close();
       assertThat(shell.run("lumeo snapshot list --dir " + elsewhere(), "copies"))
           .contains("home-often-");
       assertThat(shell.run("lumeo audit verify", "the record")).contains("are intact");

@@ -4,7 +4,6 @@ import static io.lumeo.compatibility.lvm.LvmGuest.MIB;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.agent.process.TimeSource;
 import io.lumeo.compatibility.HostShell;
 import io.lumeo.server.ServedHost;
 import java.io.IOException;
@@ -74,8 +73,7 @@ class ChangesOverRestOnLvmIT {
             .formatted(directory));
     try (var guest = LvmGuest.boot(directory, 400)) {
       guest.shell("lvcreate -q -T -L 100M vg/pool");
-      var around =
-          new HostShell(guest.rig, directory, TimeSource.system(), _ -> null).processEnvironment();
+      var around = new HostShell(guest.rig, directory).processEnvironment();
       try (var server = new ServedHost(directory.resolve("lumeo.yaml"), around)) {
         address = server.address();
         await().until(() -> ask("GET", HOST, "").required("state").stringValue().equals("ok"));

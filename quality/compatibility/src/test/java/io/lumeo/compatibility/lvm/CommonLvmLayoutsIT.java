@@ -59,7 +59,7 @@ class CommonLvmLayoutsIT {
         mkdir /mnt/vm /mnt/container
         mount /dev/vg/container /mnt/container
         """);
-    assertThat(type("lumeo host show"))
+    assertThat(type("lumeo system show"))
         .containsPattern("vg/vm-200-disk-0 +thin .* base ")
         .containsPattern("vg/container +thin ")
         .containsPattern("vg/resting +thin-snapshot ")
@@ -159,7 +159,7 @@ class CommonLvmLayoutsIT {
     type(
         """
         dmsetup message vg-pool 0 set_transaction_id 0 7
-        lumeo grow run
+        lumeo auto-extend run
         lumeo pool extend vg/pool --metadata 8M
         dd if=/dev/zero of=/dev/mapper/layer bs=1M seek=11 count=7 oflag=direct
         """);
@@ -191,11 +191,11 @@ class CommonLvmLayoutsIT {
         dd if=/dev/zero of=/dev/vg/thin bs=1M count=11 oflag=direct
         lumeo volume resize vg/vm-1 +16M
         lumeo volume resize vg/logs +16M --volume-only
-        lumeo grow run
+        lumeo auto-extend run
         lumeo policy run disks
         grep here /mnt/file
         """);
-    assertThat(type("lumeo host show"))
+    assertThat(type("lumeo system show"))
         .containsPattern("vg/pool +thin-pool +32 MiB")
         .containsPattern("vg/vm-1 +thick +32 MiB .* ext4 at /mnt")
         .containsPattern("vg/logs +thick +32 MiB")
@@ -206,12 +206,12 @@ class CommonLvmLayoutsIT {
   @Test
   void poolShowsOptionsAndFailsWritesImmediatelyIfConfigured() {
     type("lvcreate -T -L 4M -Zn --discards nopassdown -V 8M -n thin vg/pool");
-    assertThat(type("lumeo host show")).containsPattern("vg/pool .* nopassdown +no +queue");
+    assertThat(type("lumeo system show")).containsPattern("vg/pool .* nopassdown +no +queue");
 
     type("lumeo pool set vg/pool --error-if-no-space true");
 
     assertThat(type("dmsetup table vg-pool-tpool")).contains("error_if_no_space");
-    assertThat(type("lumeo host show")).containsPattern("vg/pool .* nopassdown +no +error");
+    assertThat(type("lumeo system show")).containsPattern("vg/pool .* nopassdown +no +error");
   }
 
   private String type(String lines) {

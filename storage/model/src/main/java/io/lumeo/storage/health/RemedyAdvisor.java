@@ -65,7 +65,7 @@ public final class RemedyAdvisor {
 
   /// Creates an advisor for one inventory of one system.
   ///
-  /// @param options the command-line options that select the system, `--host` or `--dir` first
+  /// @param options the command-line options that select the system, `--system` or `--dir` first
   public RemedyAdvisor(Inventory inventory, PlanFunction planner, List<String> options) {
     this(inventory, planner, options, Map.of(), HostShell.LOCAL, Map.of());
   }
@@ -498,7 +498,7 @@ public final class RemedyAdvisor {
     // The option that names the system becomes part of the address.
     var rest = new ArrayList<>(options);
     var system = "";
-    if (!rest.isEmpty() && List.of("--host", "--dir").contains(rest.getFirst())) {
+    if (!rest.isEmpty() && List.of("--system", "--dir").contains(rest.getFirst())) {
       boolean isDirectory = rest.removeFirst().equals("--dir");
       system =
           isDirectory ? StorageAddress.systemOf(Path.of(rest.removeFirst())) : rest.removeFirst();

@@ -138,7 +138,7 @@ public class RemedyAdvisorTest {
     for (var shared : List.of(clone, orphan, snapshot, origin)) {
       assertThat(adviceOn(shared, thin("tuesday", "web", 2)))
           .as(shared.name())
-          .endsWith("measure-trash --host db1 # read-only")
+          .endsWith("measure-trash --system db1 # read-only")
           .noneMatch(line -> line.contains("purge-from-trash"));
     }
     var small =
@@ -170,7 +170,7 @@ public class RemedyAdvisorTest {
     var inventory =
         new Inventory(
             "here", Instant.EPOCH, List.of(GROUP, THIN), List.of(volumes), List.of(), List.of());
-    return new RemedyAdvisor(inventory, RemedyAdvisorTest::plan, List.of("--host", "db1"))
+    return new RemedyAdvisor(inventory, RemedyAdvisorTest::plan, List.of("--system", "db1"))
         .extendData(THIN).stream().map(Remedy::line).toList();
   }
 
@@ -282,7 +282,7 @@ public class RemedyAdvisorTest {
   void theSystemIsPartOfTheAddress() {
     var inventory = accepting.inventory();
     says(
-        new RemedyAdvisor(inventory, RemedyAdvisorTest::plan, List.of("--host", "db1", "--sudo"))
+        new RemedyAdvisor(inventory, RemedyAdvisorTest::plan, List.of("--system", "db1", "--sudo"))
             .extendVolume(DATA),
         "resize-volume db1:vg/data 6G --sudo");
     says(

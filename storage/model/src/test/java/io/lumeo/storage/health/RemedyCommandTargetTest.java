@@ -11,7 +11,7 @@ class RemedyCommandTargetTest {
   void theCommandsOfAReasonReachTheirSystem() {
     var target =
         new RemedyCommandTarget(
-            List.of("--host", "db1", "--config", "/$1.yaml"), new HostShell("me@db1", true));
+            List.of("--system", "db1", "--config", "/$1.yaml"), new HostShell("me@db1", true));
     var health =
         new HealthStatus(
             HealthStatus.State.DEGRADED,
@@ -23,6 +23,6 @@ class RemedyCommandTargetTest {
 
     assertThat(target.reasonOf(health))
         .isEqualTo(
-            "'web' lags; run `ssh me@db1 'sudo lvchange --refresh vg/web'`; repair-lvm-pool vg/p --host db1 --config /$1.yaml");
+            "'web' lags; run `ssh me@db1 'sudo lvchange --refresh vg/web'`; repair-lvm-pool vg/p --system db1 --config /$1.yaml");
   }
 }

@@ -10,35 +10,40 @@ import io.lumeo.service.policy.PolicyService;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo retention`: explains retention decisions.
-@Command(name = "retention", synopsisSubcommandLabel = "COMMAND")
-record RetentionCommands(CliSession session) {
+/// `lumeo policy explain`: explains retention decisions.
+@Command(
+    name = "explain",
+    description =
+        "The agent additionally keeps snapshots that are being verified, and deletes nothing for a day after a clock change.")
+final class PolicyExplainCommand implements Callable<Integer> {
   private static final List<Column<Line>> COLUMNS =
       List.of(
-          Column.text("HOST", Line::host),
+          Column.text("SYSTEM", Line::host),
           Column.text("VOLUME", Line::volume),
           Column.text("SNAPSHOT", Line::snapshot),
           Column.text("CREATED", Line::created),
           Column.text("VERDICT", line -> line.keep() ? "keep" : "delete"),
           Column.text("REASON", line -> String.join("; ", line.reasons())));
 
-  @Command(
-      name = "explain",
-      description = {
-        "Explain why each snapshot is kept or deleted.",
-        "The agent additionally keeps snapshots that are being verified, and deletes"
-            + " nothing for a day after a clock change."
-      })
-  int explain(
-      @Mixin CliHostOptions options,
-      @Parameters(arity = "0..1", paramLabel = "POLICY", description = "Policy ID (default: all).")
-          @Nullable String id)
-      throws StorageSystemException, IOException {
+  private final CliSession session;
+
+  @Mixin private CliHostOptions options = new CliHostOptions();
+
+  @Parameters(arity = "0..1", paramLabel = "POLICY", description = "Policy ID (default: all).")
+  private @Nullable String id;
+
+  PolicyExplainCommand(CliSession session) {
+    this.session = session;
+  }
+
+  @Override
+  public Integer call() throws StorageSystemException, IOException {
     var context = session.context(options);
     if (id == null && new PolicyService(context).list().isEmpty()) {
       throw new StorageException.NotFound("the configuration has no policies");
