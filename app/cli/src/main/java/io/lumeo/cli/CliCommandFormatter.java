@@ -68,6 +68,7 @@ public final class CliCommandFormatter implements RemedyCommandFormatter {
       case ATTACH_VOLUME -> "volume attach {name}";
       case REMOVE_PERSISTENT_MOUNT -> "volume umount {path} --persistent";
       case INSTALL_SERVICE -> "service install {directory}";
+      case PREPARE_LIBVIRT -> "service prepare-libvirt";
       case DETACH_VOLUME -> "volume detach {device}";
       case UNMOUNT_VOLUME -> "volume umount {name} --dir {directory}";
       case REMOUNT_VOLUME -> "volume mount {name} {path}";

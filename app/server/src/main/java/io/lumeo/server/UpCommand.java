@@ -209,7 +209,7 @@ final class UpCommand implements Callable<Integer> {
   private static ServerOptions configuredOptions(
       ServerSettings.ServedPool pool, List<String> names, InetSocketAddress rest)
       throws IOException {
-    var socket = pool.socket().orElse(pool.directory().resolve(RunningServerInfo.SOCKET));
+    var socket = socketOf(pool);
     return new ServerOptions(
         pool.directory(),
         PoolFiles.in(pool.directory()),
@@ -273,5 +273,9 @@ final class UpCommand implements Callable<Integer> {
   private void print(String line) {
     console.out().println(line);
     console.out().flush();
+  }
+
+  static Path socketOf(ServerSettings.ServedPool pool) {
+    return pool.socket().orElse(pool.directory().resolve(RunningServerInfo.SOCKET));
   }
 }

@@ -45,6 +45,7 @@ public enum RemedyAction {
   UNMOUNT_VOLUME("name", "directory"),
   REMOUNT_VOLUME("name", "path"),
   ATTACH_VOLUME("name"),
+  PREPARE_LIBVIRT,
   DETACH_VOLUME("device"),
   INSTALL_SERVICE("directory"),
   REMOVE_PERSISTENT_MOUNT("path"),

@@ -18,8 +18,11 @@ public final class StorageUnits {
   /// The root helper.
   public static final String HELPER = "lumeo-helper.service";
 
+  /// The packaged server.
+  public static final String SERVER = "lumeo-server.service";
+
   private static final String PACKAGE_USER = "lumeo";
-  private static final String SERVER = "lumeo-server.service";
+
   private static final String GATEWAY = "lumeofs-gateway.service";
 
   /// The JVM options that `bin/lumeo` gives to a process that serves or stores volumes.

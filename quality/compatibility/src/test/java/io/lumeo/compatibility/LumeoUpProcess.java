@@ -29,7 +29,7 @@ public final class LumeoUpProcess implements AutoCloseable {
   }
 
   /// Starts the server with the given variant of [#brief].
-  static LumeoUpProcess in(Path directory, ExternalTool lumeo) {
+  public static LumeoUpProcess in(Path directory, ExternalTool lumeo) {
     var server = lumeo.start("up", directory, "--nbd", "unix", "--rest", "0", "--verbose");
     try {
       return new LumeoUpProcess(

@@ -255,7 +255,7 @@ final class VolumeCommands {
   @Command(
       name = "import",
       description = {
-        "Create a volume from a raw or qcow2 image file.",
+        "Create a volume from a raw or qcow2 image file, such as a cloud .img.",
         "Needs qemu-img. Holes and zeroes take no space. An image with a backing file is refused."
       })
   int importImage(

@@ -2,10 +2,7 @@ package io.lumeo.service.pool;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
-import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
-import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.host.PoolReference;
 import io.lumeo.host.StorageDirectories;
@@ -18,7 +15,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -35,14 +31,10 @@ public final class PoolUnitService {
   public static final PoolUnitService SYSTEM =
       new PoolUnitService(Path.of("/etc/systemd/system"), LocalCommandRunner.direct());
 
-  private static final Path RUNTIME_UNITS = Path.of("/run/systemd/system");
   private static final String ROOT = "root";
 
-  /// Longer than the unit takes to stop and start.
-  private static final Duration TIMEOUT = Duration.ofMinutes(11);
-
   private final Path unitDirectory;
-  private final CommandRunner commands;
+  private final SystemdControl systemd;
 
   /// An installed service.
   ///
@@ -51,20 +43,14 @@ public final class PoolUnitService {
 
   PoolUnitService(Path unitDirectory, CommandRunner commands) {
     this.unitDirectory = unitDirectory;
-    this.commands = commands;
+    this.systemd = new SystemdControl(commands);
   }
 
   /// The service for this host's systemd.
   ///
   /// @throws StorageException if systemd is not running, or the caller is not root
   public static PoolUnitService ofHost() throws StorageException {
-    if (!Files.isDirectory(RUNTIME_UNITS)) {
-      throw new StorageException.Unsupported(
-          "cannot manage services because systemd is not running; start the server from your init system");
-    }
-    if (!TrustedDirectory.callerIsRoot()) {
-      throw new StorageException.Denied("only root can manage system services; use sudo");
-    }
+    SystemdControl.requireAvailable();
     return SYSTEM;
   }
 
@@ -101,7 +87,7 @@ public final class PoolUnitService {
                   + " \"journalctl -u '%s'\", and use --rest if another server has its port")
               .formatted(pool, unit.user(), unit.name()));
     }
-    runChecked("systemctl", "enable", unit.name());
+    systemd.runChecked("systemctl", "enable", unit.name());
     return unit;
   }
 
@@ -147,35 +133,36 @@ public final class PoolUnitService {
                 Matcher.quoteReplacement(target.toString().replace("%", "%%")));
     write(unitDirectory, name, text);
     if (Files.isDirectory(unitDirectory.resolve(old + ".d"))) {
-      runChecked(
+      systemd.runChecked(
           "cp",
           "-aT",
           unitDirectory.resolve(old + ".d").toString(),
           unitDirectory.resolve(name + ".d").toString());
     }
-    if (run("systemctl", "is-enabled", old).succeeded()) {
-      runChecked("systemctl", "enable", name);
+    if (systemd.run("systemctl", "is-enabled", old).succeeded()) {
+      systemd.runChecked("systemctl", "enable", name);
     }
     for (var unit : Stream.concat(Stream.of(old), predecessors(old).stream()).toList()) {
-      if (!unit.equals(name) && run("systemctl", "is-active", unit).succeeded()) {
+      if (!unit.equals(name) && systemd.run("systemctl", "is-active", unit).succeeded()) {
         write(
-            RUNTIME_UNITS,
+            SystemdControl.RUNTIME_UNITS,
             unit,
             text
                 + "\n[Unit]\nConflicts=%1$s\nBefore=%1$s\nStopPropagatedFrom=%1$s\n"
                     .formatted(name));
       }
     }
-    runChecked("systemctl", "disable", "--no-reload", old);
+    systemd.runChecked("systemctl", "disable", "--no-reload", old);
     Files.delete(unitDirectory.resolve(old));
-    runChecked("sync", "--file-system", unitDirectory.toString());
-    runChecked("systemctl", "daemon-reload");
+    systemd.runChecked("sync", "--file-system", unitDirectory.toString());
+    systemd.runChecked("systemctl", "daemon-reload");
   }
 
   /// The runtime units that earlier moves have left in the place of a unit.
   private static List<String> predecessors(String name) throws IOException {
     var names = new ArrayList<String>();
-    try (var units = Files.newDirectoryStream(RUNTIME_UNITS, "lumeo-pool@*.service")) {
+    try (var units =
+        Files.newDirectoryStream(SystemdControl.RUNTIME_UNITS, "lumeo-pool@*.service")) {
       for (var unit : units) {
         if (Files.readAllLines(unit).contains("StopPropagatedFrom=" + name)) {
           names.add(String.valueOf(unit.getFileName()));
@@ -194,7 +181,7 @@ public final class PoolUnitService {
   private void requireNoOtherServer(Path pool, String name)
       throws IOException, InterruptedException {
     var server = RunningServerInfo.find(pool);
-    if (server.isPresent() && !run("systemctl", "is-active", name).succeeded()) {
+    if (server.isPresent() && !systemd.run("systemctl", "is-active", name).succeeded()) {
       throw new StorageException.Busy(
           "%s is served by process %d; stop it and try again (mounted volumes pause meanwhile)"
               .formatted(pool, server.get().pid()));
@@ -203,14 +190,14 @@ public final class PoolUnitService {
 
   private boolean start(String name, String text) throws IOException, InterruptedException {
     write(unitDirectory, name, text);
-    runChecked("systemctl", "daemon-reload");
-    return run("systemctl", "restart", name).succeeded();
+    systemd.runChecked("systemctl", "daemon-reload");
+    return systemd.run("systemctl", "restart", name).succeeded();
   }
 
   private void remove(String name) throws IOException, InterruptedException {
-    runChecked("systemctl", "disable", "--now", name);
+    systemd.runChecked("systemctl", "disable", "--now", name);
     Files.delete(unitDirectory.resolve(name));
-    runChecked("systemctl", "daemon-reload");
+    systemd.runChecked("systemctl", "daemon-reload");
   }
 
   private static String unitText(Path pool, String user, Path launcher, List<String> options)
@@ -266,21 +253,5 @@ public final class PoolUnitService {
 
   private static String quoted(String word) {
     return StorageUnits.quoted(word.replace("%", "%%"));
-  }
-
-  private void runChecked(String... command) throws IOException, InterruptedException {
-    var result = run(command);
-    if (!result.succeeded()) {
-      throw new StorageException.Failed(
-          "'%s' failed: %s".formatted(String.join(" ", command), result.errorLine()));
-    }
-  }
-
-  private CommandResult run(String... command) throws IOException, InterruptedException {
-    try {
-      return commands.run(HostCommand.of(List.of(command)).withTimeout(TIMEOUT));
-    } catch (HostCommandException e) {
-      throw new StorageException.Failed(String.valueOf(e.getMessage()), e);
-    }
   }
 }

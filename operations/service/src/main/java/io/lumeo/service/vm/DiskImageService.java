@@ -66,14 +66,14 @@ public record DiskImageService(LocalServiceContext context) {
   /// and the volume is cloned from that once it is verified.
   ///
   /// @param pool its path may be empty if the system has only one thin pool
-  /// @param format null to take it from the file's extension
+  /// @param format null to take it from the file's extension, or for `.img` from its header
   /// @throws StorageSystemException if the volume is rejected, or the transfer fails
   /// @throws IOException if the image is invalid or refers to other files
   public ChangeSetResult importImage(
       Path file, @Nullable ImageFormat format, StorageAddress pool, String name)
       throws StorageSystemException, IOException {
-    var actualFormat = format == null ? ImageFormat.ofExtension(file) : format;
     try (var pinned = SourceImage.pin(file)) {
+      var actualFormat = format == null ? SourceImage.detectFormat(pinned, file) : format;
       return importImage(SourceImage.of(pinned, file, actualFormat), file, pool, name);
     }
   }

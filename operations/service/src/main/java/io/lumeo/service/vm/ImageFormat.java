@@ -9,8 +9,7 @@ public enum ImageFormat {
   RAW,
   QCOW2;
 
-  /// The format that a file's extension names. The content is never probed: a guest can write any
-  /// header to a raw disk, and so make it refer to the files of the host.
+  /// Returns the format that a file's extension names.
   static ImageFormat ofExtension(Path file) throws StorageException {
     for (var format : values()) {
       if (file.toString().endsWith("." + format.driver())) {
@@ -18,7 +17,7 @@ public enum ImageFormat {
       }
     }
     throw new StorageException.InvalidArgument(
-        "the name of %s does not end in .raw or .qcow2; specify its format with --format"
+        "the name of %s does not end in .raw or .qcow2; specify its format with --format raw or --format qcow2"
             .formatted(file));
   }
 

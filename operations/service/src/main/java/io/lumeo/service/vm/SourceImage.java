@@ -39,6 +39,9 @@ record SourceImage(Path file, ImageFormat format, long sizeBytes) {
   private static final int QCOW2_MAGIC = 0x514649fb;
   private static final long EXTERNAL_DATA_FILE = 1 << 2;
 
+  /// The last bytes of an MBR, which a GPT disk also has.
+  private static final short MBR_SIGNATURE = 0x55aa;
+
   /// Opens a file without following another user's link to a file that this user does not own.
   static PinnedFile pin(Path path) throws IOException {
     if (!Files.isRegularFile(path) || !Files.isReadable(path)) {
@@ -46,6 +49,25 @@ record SourceImage(Path file, ImageFormat format, long sizeBytes) {
           "%s is not a readable regular file; check the path".formatted(path));
     }
     return TrustedDirectory.pin(path);
+  }
+
+  /// Returns the format that the extension names. Cloud images of both formats end in `.img`, so
+  /// these are recognized by the qcow2 magic or by a partition table. A guest can write that magic
+  /// to a raw disk, but [#of] rejects a header that refers to another file.
+  static ImageFormat detectFormat(PinnedFile pinned, Path name) throws IOException {
+    if (!name.toString().endsWith(".img")) {
+      return ImageFormat.ofExtension(name);
+    }
+    var sector = readFirstSector(pinned.path());
+    boolean isQcow2 = sector.getInt(offset("magic")) == QCOW2_MAGIC;
+    boolean isPartitioned =
+        sector.getShort(BlockDevice.SECTOR_BYTES - Short.BYTES) == MBR_SIGNATURE;
+    if (isQcow2 == isPartitioned) {
+      throw invalid(
+          name,
+          "is not clearly a qcow2 image or a partitioned disk; specify its format with --format raw or --format qcow2");
+    }
+    return isQcow2 ? ImageFormat.QCOW2 : ImageFormat.RAW;
   }
 
   /// Checks a file. The header is read here, because even `qemu-img info` may open the files that
@@ -74,11 +96,7 @@ record SourceImage(Path file, ImageFormat format, long sizeBytes) {
   }
 
   private static long qcow2Bytes(Path file, Path name) throws IOException {
-    int headerBytes = (int) QCOW2_HEADER.byteSize();
-    ByteBuffer header;
-    try (var input = Files.newInputStream(file)) {
-      header = ByteBuffer.wrap(Arrays.copyOf(input.readNBytes(headerBytes), headerBytes));
-    }
+    var header = readFirstSector(file);
     if (header.getInt(offset("magic")) != QCOW2_MAGIC) {
       throw invalid(name, "is not a qcow2 image; check its format");
     }
@@ -94,6 +112,13 @@ record SourceImage(Path file, ImageFormat format, long sizeBytes) {
       throw invalid(name, "is encrypted; decrypt it first with 'qemu-img convert'");
     }
     return header.getLong(offset("size"));
+  }
+
+  private static ByteBuffer readFirstSector(Path file) throws IOException {
+    try (var input = Files.newInputStream(file)) {
+      return ByteBuffer.wrap(
+          Arrays.copyOf(input.readNBytes(BlockDevice.SECTOR_BYTES), BlockDevice.SECTOR_BYTES));
+    }
   }
 
   private static int offset(String field) {

@@ -3,11 +3,13 @@ package io.lumeo.service.vm;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
 import io.lumeo.service.cluster.RemoteAccessPoint;
+import io.lumeo.service.pool.LibvirtHostService;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
@@ -79,7 +81,7 @@ public record VolumeAccessService(ServiceContext context) {
         address.system(),
         names -> {
           var volume = names.volume(address.path());
-          checkAddress(volume);
+          checkAddress(volume, grantee);
           warnIfUnknown(grantee);
           return ChangeSet.of(
                   new Change.SetGrants(
@@ -148,7 +150,8 @@ public record VolumeAccessService(ServiceContext context) {
   }
 
   /// A pool that is not being served has no address yet.
-  private void checkAddress(Volume volume) throws StorageSystemException, IOException {
+  private void checkAddress(Volume volume, Grantee grantee)
+      throws StorageSystemException, IOException {
     var address = volume.attributes().address();
     if (volume.path() != null || (address != null && !address.startsWith("nbd"))) {
       throw new StorageSystemException.Unsupported(
@@ -158,28 +161,29 @@ public record VolumeAccessService(ServiceContext context) {
     }
     var query = address == null ? null : URI.create(address).getQuery();
     if (query != null && query.startsWith(SOCKET)) {
-      warnIfPrivate(Path.of(query.substring(SOCKET.length())));
+      warnIfPrivate(Path.of(query.substring(SOCKET.length())), grantee);
     }
   }
 
   /// A gateway's socket may be on another machine.
-  private void warnIfPrivate(Path socket) throws IOException {
+  private void warnIfPrivate(Path socket, Grantee grantee) throws IOException {
     if (!Files.exists(socket)) {
       return;
     }
     if (!Files.getPosixFilePermissions(socket).contains(PosixFilePermission.OTHERS_WRITE)) {
       context.warn(
-          ("%s admits no other users, because its server runs in a user namespace; for a systemd"
-                  + " service, set PrivateUsers=no")
-              .formatted(socket));
+          "%s admits no other users, because its server runs in a user namespace; run '%s', or set PrivateUsers=no for its service"
+              .formatted(socket, RemedyAction.PREPARE_LIBVIRT.of().command()));
+      return;
     }
     for (var parent = socket.toRealPath().getParent();
         parent != null;
         parent = parent.getParent()) {
-      if (!Files.getPosixFilePermissions(parent).contains(PosixFilePermission.OTHERS_EXECUTE)) {
+      if (!Files.getPosixFilePermissions(parent).contains(PosixFilePermission.OTHERS_EXECUTE)
+          && !LibvirtHostService.hasOpened(parent, grantee.name())) {
         context.warn(
-            "other users cannot enter %s to reach the socket; move the socket, or run 'chmod o+x' on it"
-                .formatted(parent));
+            "other users cannot enter %s to reach the socket; run 'chmod o+x' on it or, for a packaged service, '%s'"
+                .formatted(parent, RemedyAction.PREPARE_LIBVIRT.of().command()));
       }
     }
   }

@@ -17,6 +17,7 @@ import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.RepositoryPaths;
 import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.rig.LastRelease;
 import io.lumeo.testing.rig.Launcher;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -49,11 +50,6 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterUpgradeIT {
   /// The pause between steps of the client, which shares its CPUs with ten processes.
   private static final Duration PACE = Duration.ofMillis(50);
-
-  /// The last release. It is named by its commit, because a clone may lack the tag.
-  private static final String RELEASE = "0.2.0";
-
-  private static final String RELEASE_COMMIT = "20870243d75a19b672af621b133065f1abc4f8d5";
 
   private interface Step {
     void run() throws IOException;
@@ -100,7 +96,7 @@ class ClusterUpgradeIT {
   /// switched, and the new build runs the upgrade.
   @Test
   void lastReleaseIsUpgradedUnderLoad() throws Exception {
-    var release = buildRelease();
+    var release = LastRelease.launcher();
     var installed = Files.createSymbolicLink(directory.resolve("lumeo"), Path.of(release));
     try (var up = start(installed.toString())) {
       try (var client = clientOfAVolume(up, release)) {
@@ -109,7 +105,7 @@ class ClusterUpgradeIT {
         run(release, "snapshot", "create", "db@released");
         var snapshot = digestOf("db@released");
         assertThat(versionLine())
-            .contains(RELEASE)
+            .contains(LastRelease.VERSION)
             .doesNotContain(SoftwareVersion.CURRENT.toString());
 
         ExternalTool.named("ln").run("-sfn", Launcher.path(), installed).expectSuccess();
@@ -120,7 +116,7 @@ class ClusterUpgradeIT {
             .untilAsserted(() ->
                 assertThat(versionLine())
                     .contains(SoftwareVersion.CURRENT.toString())
-                    .doesNotContain(RELEASE));
+                    .doesNotContain(LastRelease.VERSION));
         exercise(client, s3);
         assertThat(digestOf("db@released")).isEqualTo(snapshot);
       }
@@ -132,15 +128,6 @@ class ClusterUpgradeIT {
   void documentedExamplesWork() throws IOException, InterruptedException {
     var page = RepositoryPaths.path(Path.of("docs/how-to", EveryCommandInTheDocsIT.UPGRADE));
     new DocPageRunner(directory).run(ExecutableDocPage.read(page));
-  }
-
-  /// Returns the launcher of the last release.
-  static String buildRelease() {
-    return program(RepositoryPaths.root().resolve("quality/rig/build-release").toString())
-        .run(RELEASE_COMMIT)
-        .expectSuccess()
-        .stdout()
-        .strip();
   }
 
   /// Verifies all data, and then writes more.

@@ -26,6 +26,7 @@ import io.lumeo.problem.ProblemCode;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.rig.LastRelease;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -316,7 +317,7 @@ class MasterMetadataFaultsIT {
   /// Each master is killed after its upgrade, and all are killed while their versions differ.
   @Test
   void upgradeFromTheLastReleaseIsInterrupted() throws IOException {
-    var release = List.of("sh", "-c", "shift; exec \"$0\" \"$@\"", ClusterUpgradeIT.buildRelease());
+    var release = List.of("sh", "-c", "shift; exec \"$0\" \"$@\"", LastRelease.launcher());
     layout.nodes().forEach(node -> prefixes.put(node.id(), release));
     startWithFiles();
 

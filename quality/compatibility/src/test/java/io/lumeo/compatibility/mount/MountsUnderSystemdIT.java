@@ -7,7 +7,10 @@ import io.lumeo.grpc.generated.Csi;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.rig.LastRelease;
 import io.lumeo.testing.rig.UserModeLinuxGuest;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
@@ -51,6 +54,15 @@ class MountsUnderSystemdIT {
       await 'test -e /srv/far/server.json'
       """;
 
+  private static final String START_SERVER =
+      """
+      cat >/etc/lumeo/conf.d/tank.yaml <<END
+      hosts: [{name: tank, kind: pool, directory: /var/lib/lumeo/pool}]
+      server: {pool: {directory: /var/lib/lumeo/pool}}
+      END
+      systemctl enable --now lumeo-server
+      """;
+
   @TempDir private Path scratch;
   private Path disk;
   private UserModeLinuxGuest guest;
@@ -89,24 +101,22 @@ class MountsUnderSystemdIT {
             """
             mount --mkdir /dev/ubdb /var/lib/lumeo
             dpkg --install "$scratch"/*.deb
-            cat >/etc/lumeo/conf.d/tank.yaml <<END
-            hosts: [{name: tank, kind: pool, directory: /var/lib/lumeo/pool}]
-            server: {pool: {directory: /var/lib/lumeo/pool}}
-            END
-            systemctl start lumeo-server
-            for v in a b c d; do
-              lumeo volume create tank:$v 3G
-              lumeo volume mount tank:$v /srv/$v --fs ext4 --yes
-            done
-            printf '%s\\n' a b c d | xargs -P 4 -I @ dd if=/dev/zero of=/srv/@/f bs=1M count=1920 conv=fsync
-            [ "$(du -m /var/lib/lumeo/pool/pool.data | cut -f1)" -ge 7680 ]
+            """
+                + START_SERVER
+                + """
+                for v in a b c d; do
+                  lumeo volume create tank:$v 3G
+                  lumeo volume mount tank:$v /srv/$v --fs ext4 --yes
+                done
+                printf '%s\\n' a b c d | xargs -P 4 -I @ dd if=/dev/zero of=/srv/@/f bs=1M count=1920 conv=fsync
+                [ "$(du -m /var/lib/lumeo/pool/pool.data | cut -f1)" -ge 7680 ]
 
-            # The next server has other namespaces, and must still replay the log.
-            echo unflushed | dd of=/srv/a/g bs=1M conv=sync oflag=direct
-            systemctl kill --signal=KILL lumeo-server
-            dd if=/srv/a/g bs=1M iflag=direct | grep -a unflushed
-            dmesg; journalctl -u lumeo-server
-            """);
+                # The next server has other namespaces, and must still replay the log.
+                echo unflushed | dd of=/srv/a/g bs=1M conv=sync oflag=direct
+                systemctl kill --signal=KILL lumeo-server
+                dd if=/srv/a/g bs=1M iflag=direct | grep -a unflushed
+                dmesg; journalctl -u lumeo-server
+                """);
 
     assertThat(log).doesNotContain("Out of memory", "I/O error", "mapping log");
   }
@@ -200,6 +210,97 @@ class MountsUnderSystemdIT {
         lumeo volume revoke /srv/far:vol0 --client web
         dd if=/srv/v/two iflag=direct bs=4k 2>&1 | grep 'Input/output error'
         """);
+  }
+
+  @Test
+  void oneCommandLetsQemuReachItsVolumesAndNothingElse() {
+    guest = UserModeLinuxGuest.bootSystemd(List.of(disk));
+    shell("dpkg --install \"$scratch\"/*.deb\n" + START_SERVER);
+    shell(
+        "adduser --system --group libvirt-qemu; addgroup --system libvirt; lumeo volume create tank:private 64M");
+    var grant = "lumeo volume grant tank:vol0 --user libvirt-qemu 2>&1";
+    assertThat(shell(grant)).contains("lumeo service prepare-libvirt");
+    shell("lumeo service prepare-libvirt --allow-freeze");
+    assertThat(shell(grant)).doesNotContain("prepare-libvirt");
+    var check =
+        """
+        open() {
+          echo '{"execute":"qmp_capabilities"} {"execute":"quit"}' | runuser -u $1 -- qemu-storage-daemon --chardev stdio,id=m --monitor m \\
+            --blockdev nbd,node-name=n,read-only=on,server.type=unix,server.path=/var/lib/lumeo/pool/nbd.sock,export=$2 >&2
+        }
+        systemctl start lumeo-server
+        open libvirt-qemu vol0
+        if open libvirt-qemu private || runuser -u nobody -- test -x /var/lib/lumeo; then exit 1; fi
+        ps -o supgrp= $(systemctl show --value -p MainPID lumeo-server) | grep -q libvirt
+        find /var/lib/lumeo -type f -exec runuser -u libvirt-qemu -- test -r {} ';' -printf '%P\\n'
+        """;
+    assertThat(shell(check).lines()).as("readable files").containsExactly("pool/server.json");
+    guest.powerOffWith("systemctl poweroff");
+    guest = UserModeLinuxGuest.bootSystemd(List.of(disk));
+    shell(check);
+  }
+
+  /// Each mount has a writer that records every number once it has been flushed.
+  @Test
+  void mountsOfTheLastReleaseSurviveTheUpgradeUnderLoad() throws IOException {
+    Files.copy(LastRelease.debianPackage(), scratch.resolve("released"));
+    guest = UserModeLinuxGuest.bootSystemd(List.of(disk), 2048);
+    shell(INSTALL.replace("*.deb", "released") + START_SERVER);
+    assertThat(shell("lumeo --version")).contains(LastRelease.VERSION);
+    var progress =
+        """
+        for v in local secret remote; do
+          export v n=$(wc -l <"$scratch/$v") scratch
+          await '[ $(wc -l <"$scratch/$v") -gt $((n + 3)) ]'
+        done
+        """;
+    shell(
+        """
+        (umask 077; head -c 32 /dev/urandom | base64 >/etc/key)
+        lumeo volume create tank:local 64M
+        lumeo volume create tank:secret 64M --encrypt --key-file /etc/key
+        lumeo volume grant /srv/far:vol0 --client web --credentials /etc/web
+        lumeo volume mount tank:local /srv/local --fs ext4 --persistent --yes
+        lumeo volume mount tank:secret /srv/secret --fs ext4 --key-file /etc/key --persistent --yes
+        lumeo volume mount nbds://192.0.2.1/vol0 /srv/remote --credentials /etc/web --fs ext4 --persistent --options wait=10m
+        echo 'for n in $(seq 99999); do echo $n >>/srv/$1/log; sync /srv/$1/log; echo $n; sleep 1; done >>"$2"' >/run/load
+        for v in local secret remote; do touch "$scratch/$v"; systemd-run --unit=load-$v sh -e /run/load $v "$scratch/$v"; done
+        lumeo snapshot create tank:local released
+        """
+            + progress);
+
+    var output =
+        shell(
+            """
+            exec 2>&1
+            dpkg --install "$scratch"/*.deb
+            systemctl restart far
+            %1$s
+            for v in tank:local tank:secret /srv/far:vol0; do lumeo volume resize $v 256M; done
+            lumeo snapshot create tank:local upgraded
+            for v in local secret remote; do await "[ \\$(df -m --output=size /srv/$v | tail -1) -gt 200 ]"; done
+            if lumeo snapshot rollback tank:local@released --yes; then exit 1; fi
+            %1$s
+            systemctl stop 'load-*'
+            lumeo audit verify
+            dmesg
+            """
+                .formatted(progress));
+    assertThat(output).doesNotContain("I/O error", "crash-consistent");
+    assertThat(
+            guest.powerOffWith(
+                "echo unsynced | tee /srv/local/last /srv/secret/last /srv/remote/last; systemctl poweroff"))
+        .doesNotContain("I/O error");
+
+    guest = UserModeLinuxGuest.bootSystemd(List.of(disk), 2048);
+    for (var volume : List.of("local", "secret", "remote")) {
+      assertThat(
+              shell(
+                  "await 'systemctl is-active -q /srv/%1$s'; cat /srv/%1$s/log /srv/%1$s/last"
+                      .formatted(volume)))
+          .startsWith(Files.readString(scratch.resolve(volume)))
+          .contains("unsynced");
+    }
   }
 
   private String shell(String script) {

@@ -9,6 +9,7 @@ import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.rig.CephTestCluster;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -75,6 +76,26 @@ class DiskImagesIT {
     var copy = directory.resolve("copy.raw");
     lumeo("volume", "export", "disk", copy).expectSuccess();
     qemuImg("compare", "-f", "raw", "-F", "raw", disguised, copy);
+  }
+
+  @Test
+  void cloudImagesAreRecognizedByTheirHeader() throws IOException {
+    var disk = new byte[1 << 20];
+    var raw = Files.write(directory.resolve("raw.img"), disk);
+    assertFails("--format raw or --format qcow2", "volume", "import", "disk", raw);
+    ByteBuffer.wrap(disk).putShort(510, (short) 0x55aa);
+    Files.write(raw, disk);
+    var qcow2 = directory.resolve("cloud.img");
+    qemuImg("convert", "-f", "raw", "-O", "qcow2", raw, qcow2);
+    for (var image : List.of(raw, qcow2)) {
+      var copy = directory.resolve(image.getFileName() + ".raw");
+      lumeo("volume", "import", image.getFileName(), image).expectSuccess();
+      lumeo("volume", "export", image.getFileName(), copy).expectSuccess();
+      assertThat(copy).hasSameBinaryContentAs(raw);
+    }
+    var backed = directory.resolve("backed.img");
+    qemuImg("create", "-f", "qcow2", "-b", raw, "-F", "raw", backed);
+    assertFails("has a backing file or an external", "volume", "import", "disk", backed);
   }
 
   @Test
