@@ -109,7 +109,7 @@ record FileSystemChangeExecutor(
     }
     if (status.fileSystem() != null && change.fileSystem() != Change.FileSystemResize.LEAVE) {
       return plan.withWarning(
-          "the file system keeps its size until its next mount:  "
+          "the file system keeps its size until its next mount: "
               + growthObstacle().orElseThrow());
     }
     return deviceObstacle()

@@ -195,7 +195,7 @@ public final class ClusterFileCommands {
   @Command(
       name = "mount",
       description = {
-        "Mount the cluster's files with FUSE, until Ctrl-C or 'fusermount3 -u'.",
+        "Mount the cluster's files with FUSE until Ctrl-C (experimental).",
         "Reads can be random; writes must be sequential. Links and ownership are not supported."
       })
   void mount(
