@@ -269,13 +269,13 @@ public final class TaskManager implements AutoCloseable {
     /// Links it to a plan, which outlives the process.
     @Override
     public void linkPlan(String plan) {
-      view = JsonRecordMapper.with(view, "plan", plan);
+      view = view.withPlan(plan);
       store.save(view);
     }
 
     @Override
     public synchronized void waiting(String reason) {
-      view = JsonRecordMapper.with(view, "waiting", reason);
+      view = view.withWaiting(reason);
       events.publish(ServerEventBus.Type.TASK, view);
     }
 

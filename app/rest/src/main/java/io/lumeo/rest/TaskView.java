@@ -61,4 +61,16 @@ public record TaskView(
     return new TaskView(
         id, title, verb, object, end, done, total, startedAt, at, by, plan, error, value, null);
   }
+
+  TaskView withPlan(@Nullable String plan) {
+    return new TaskView(
+        id, title, verb, object, state, done, total, startedAt, endedAt, by, plan, problem, result,
+        waiting);
+  }
+
+  TaskView withWaiting(@Nullable String waiting) {
+    return new TaskView(
+        id, title, verb, object, state, done, total, startedAt, endedAt, by, plan, problem, result,
+        waiting);
+  }
 }

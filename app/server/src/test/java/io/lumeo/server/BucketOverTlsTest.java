@@ -9,7 +9,6 @@ import io.lumeo.alerts.channel.SecretSource;
 import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.LocalCluster;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.SecretReader;
 import io.lumeo.configuration.settings.RepositorySettings;
 import io.lumeo.copies.backup.BackupCatalog;
@@ -17,6 +16,7 @@ import io.lumeo.copies.objects.ObjectStore;
 import io.lumeo.copies.objects.ObjectStores;
 import io.lumeo.copies.objects.RateLimiter;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.testing.RecordCopy;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -65,13 +65,12 @@ class BucketOverTlsTest {
             "ambient");
     try (var server = new EmptyBucket(NodeCredentials.load(trusted))) {
       var settings =
-          JsonRecordMapper.with(
-              RepositorySettings.at("s3:" + server.url() + "/backups"),
-              Map.of(
-                  "accessKeyId",
-                  Optional.of("own"),
-                  "secretAccessKey",
-                  Optional.of(new SecretSource.Written(Secret.of("secret")))));
+          RecordCopy.of(RepositorySettings.at("s3:" + server.url() + "/backups"))
+              .set(RepositorySettings::accessKeyId)
+              .to(Optional.of("own"))
+              .set(RepositorySettings::secretAccessKey)
+              .to(Optional.of(new SecretSource.Written(Secret.of("secret"))))
+              .build();
       try (var session =
           new RepositorySession(
               settings,

@@ -7,9 +7,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.environment.ProcessEnvironment;
+import io.lumeo.testing.RecordCopy;
 import io.lumeo.testing.Slow;
 import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.ByteArrayInputStream;
@@ -20,7 +20,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.Callable;
@@ -296,14 +295,16 @@ class ClusterApiTest {
     var role = (NodeConfiguration.DatanodeConfig) node.role();
     var clean = role.disks().getFirst();
     var noDirectory = Files.createFile(directory.resolve("file")).resolve("disk");
-    var broken = JsonRecordMapper.with(clean, Map.of("name", "disk-2", "directory", noDirectory));
+    var broken =
+        RecordCopy.of(clean)
+            .set(NodeConfiguration.DiskConfig::name)
+            .to("disk-2")
+            .set(NodeConfiguration.DiskConfig::directory)
+            .to(noDirectory)
+            .build();
 
     cluster.nodes().stop(node.id());
-    cluster
-        .nodes()
-        .start(
-            JsonRecordMapper.with(
-                node, "role", JsonRecordMapper.with(role, "disks", List.of(clean, broken))));
+    cluster.nodes().start(node.withRole(role.withDisks(List.of(clean, broken))));
 
     eventually(() ->
         api.list("/alerts?state=firing").stream()

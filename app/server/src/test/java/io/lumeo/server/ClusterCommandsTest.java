@@ -15,7 +15,7 @@ import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.GatewayRequest;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.testing.RecordCopy;
 import io.lumeo.testing.RecordSamples;
 import io.lumeo.testing.Slow;
 import io.lumeo.testing.TestTimeouts;
@@ -168,7 +168,9 @@ class ClusterCommandsTest {
     awaitRefusedByAll(removed.certificates(), "datanode-4");
     Files.move(removed.certificates(), removed.dataDirectory().resolve("old"));
     var token = cluster.lumeo("cluster token datanode").strip();
-    cluster.nodes().start(JsonRecordMapper.with(removed, "joinToken", token));
+    cluster
+        .nodes()
+        .start(RecordCopy.of(removed).set(NodeConfiguration::joinToken).to(token).build());
     await().until(() -> cluster.lumeo("cluster nodes").contains("datanode-4"));
   }
 

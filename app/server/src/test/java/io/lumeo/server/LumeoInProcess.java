@@ -2,9 +2,9 @@ package io.lumeo.server;
 
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.LumeoCommand;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.environment.ProcessEnvironment;
+import io.lumeo.testing.RecordCopy;
 import java.io.BufferedReader;
 import java.io.PrintWriter;
 import java.io.Reader;
@@ -26,7 +26,10 @@ final class LumeoInProcess {
     Function<String, Optional<String>> variables =
         name ->
             name.equals("RESTIC_PASSWORD") ? Optional.of(PASSWORD) : real.environment().apply(name);
-    return run(command, directory, JsonRecordMapper.with(real, "environment", variables));
+    return run(
+        command,
+        directory,
+        RecordCopy.of(real).set(ProcessEnvironment::environment).to(variables).build());
   }
 
   /// Runs a command in the given environment.

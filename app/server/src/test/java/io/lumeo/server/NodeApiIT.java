@@ -13,9 +13,9 @@ import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.RpcHandler;
 import io.lumeo.cluster.protocol.status.DatanodeStats;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.RecordCopy;
 import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.IOException;
@@ -274,15 +274,22 @@ class NodeApiIT {
   void anAsyncWalIsLabelledEverywhereAndTheCacheAnswersReads() throws IOException {
     for (var name : List.of(DATANODE, "datanode-2")) {
       var role =
-          JsonRecordMapper.with(
-              (NodeConfiguration.DatanodeConfig) node(name).role(),
-              Map.of("asyncWal", true, "readCacheBytes", 1L << 20));
+          RecordCopy.of((NodeConfiguration.DatanodeConfig) node(name).role())
+              .set(NodeConfiguration.DatanodeConfig::asyncWal)
+              .to(true)
+              .set(NodeConfiguration.DatanodeConfig::readCacheBytes)
+              .to(1L << 20)
+              .build();
       cluster.nodes().stop(name);
       cluster
           .nodes()
           .start(
-              JsonRecordMapper.with(
-                  node(name), Map.of("role", role, "apiTrustedAddresses", List.of("127.0.0.1"))));
+              RecordCopy.of(node(name))
+                  .set(NodeConfiguration::role)
+                  .to(role)
+                  .set(NodeConfiguration::apiTrustedAddresses)
+                  .to(List.of("127.0.0.1"))
+                  .build());
     }
     awaitPlain(
         "/api/v1/cluster/health",

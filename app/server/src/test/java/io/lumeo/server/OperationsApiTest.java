@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.service.environment.ProcessEnvironment;
+import io.lumeo.testing.RecordCopy;
 import io.lumeo.testing.TestTimeouts;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -76,7 +76,10 @@ class OperationsApiTest {
     var server =
         LumeoServer.start(
             // Verifying a snapshot reads all of it.
-            JsonRecordMapper.with(ServerOptions.onFreePorts(dir), "firstVolumeBytes", 64L << 20),
+            RecordCopy.of(ServerOptions.onFreePorts(dir))
+                .set(ServerOptions::firstVolumeBytes)
+                .to(64L << 20)
+                .build(),
             pool ->
                 Optional.of(
                     ServerAgentRuntime.open(

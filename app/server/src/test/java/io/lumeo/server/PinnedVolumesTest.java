@@ -10,7 +10,6 @@ import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.testing.Slow;
 import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.IOException;
@@ -58,9 +57,7 @@ class PinnedVolumesTest {
             role.disks().getFirst(),
             new NodeConfiguration.DiskConfig("fast", directory, bytes, true));
     cluster.nodes().stop(node.id());
-    cluster
-        .nodes()
-        .start(JsonRecordMapper.with(node, "role", JsonRecordMapper.with(role, "disks", disks)));
+    cluster.nodes().start(node.withRole(role.withDisks(disks)));
   }
 
   private static DatanodeStatus.@Nullable TierUsage tier(ClusterAdminClient admin)

@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.pools.ThinPoolView;
 import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.RecordCopy;
 import io.lumeo.testing.rig.SmallTmpfs;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -242,7 +242,8 @@ alerts:
 """
                   .formatted(webhook.getAddress().getPort())
               + settings);
-      var environment = JsonRecordMapper.with(ProcessEnvironment.real(), "time", time);
+      var environment =
+          RecordCopy.of(ProcessEnvironment.real()).set(ProcessEnvironment::time).to(time).build();
       server =
           LumeoServer.start(
               ServerOptions.onFreePorts(directory),

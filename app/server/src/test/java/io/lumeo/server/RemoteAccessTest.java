@@ -7,11 +7,11 @@ import static org.awaitility.Awaitility.await;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.TlsCertificateFiles;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.RecordCopy;
 import io.lumeo.testing.Slow;
 import io.lumeo.thin.volume.PoolFiles;
 import java.io.IOException;
@@ -71,12 +71,12 @@ class RemoteAccessTest {
       for (var name : List.of("gateway-1", "gateway-2")) {
         var node = nodes.layout().node(name);
         var role =
-            JsonRecordMapper.with(
-                (NodeConfiguration.GatewayConfig) node.role(),
-                "nbdAddress",
-                new InetSocketAddress("127.0.0.1", 0));
+            RecordCopy.of((NodeConfiguration.GatewayConfig) node.role())
+                .set(NodeConfiguration.GatewayConfig::nbdAddress)
+                .to(new InetSocketAddress("127.0.0.1", 0))
+                .build();
         nodes.stop(name);
-        nodes.start(JsonRecordMapper.with(node, "role", role));
+        nodes.start(node.withRole(role));
       }
       cli = cluster::run;
       servers =

@@ -9,9 +9,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.storage.StorageSystemException;
@@ -21,6 +21,7 @@ import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.CommandTranscript;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
+import io.lumeo.testing.RecordCopy;
 import io.lumeo.testing.ScriptedCommandRunner;
 import io.lumeo.testing.rig.CephTestCluster;
 import java.io.IOException;
@@ -80,7 +81,8 @@ class RealCephIT extends CephDriverContract {
     var real = rig.commands();
     return ScriptedCommandRunner.answering(it -> {
       try {
-        return real.run(JsonRecordMapper.with(it, "arguments", change.apply(it.arguments())));
+        return real.run(
+            RecordCopy.of(it).set(HostCommand::arguments).to(change.apply(it.arguments())).build());
       } catch (HostCommandException | InterruptedException e) {
         throw new AssertionError(e);
       }

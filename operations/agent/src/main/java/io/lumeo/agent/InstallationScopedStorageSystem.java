@@ -1,6 +1,5 @@
 package io.lumeo.agent;
 
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
@@ -101,7 +100,7 @@ final class InstallationScopedStorageSystem extends ForwardingStorageSystem {
       case Change.CreateSnapshot c -> taggedSnapshot(c);
       case Change.CreateSnapshots c ->
           new Change.CreateSnapshots(c.snapshots().stream().map(this::taggedSnapshot).toList());
-      case Change.CreateClone c -> JsonRecordMapper.with(c, "tags", tagged(c.tags()));
+      case Change.CreateClone c -> c.withTags(tagged(c.tags()));
       case Change.CreateVolume c ->
           new Change.CreateVolume(
               c.pool(),

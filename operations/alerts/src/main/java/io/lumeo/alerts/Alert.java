@@ -2,7 +2,6 @@ package io.lumeo.alerts;
 
 import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.common.Sha256;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
@@ -154,16 +153,15 @@ public record Alert(
   }
 
   Alert withRemedies(String newTerm, List<Remedy> remedies) {
-    return JsonRecordMapper.with(
-        this, Map.of("term", newTerm, "problem", problem.withRemedies(remedies)));
+    return withTermAndProblem(newTerm, problem.withRemedies(remedies));
   }
 
   Alert withObject(String name) {
-    return JsonRecordMapper.with(this, "problem", problem.withSubject(name, subject()));
+    return withTermAndProblem(term, problem.withSubject(name, subject()));
   }
 
   Alert withSeverity(Severity severity) {
-    return JsonRecordMapper.with(this, "problem", problem.withSeverity(severity));
+    return withTermAndProblem(term, problem.withSeverity(severity));
   }
 
   Alert withAnnouncement(@Nullable Announcement announcement) {
@@ -189,5 +187,19 @@ public record Alert(
       @Nullable Announcement announcement) {
     return new Alert(
         rule, problem, term, value, step, rising, falling, changed, recent, announcement);
+  }
+
+  private Alert withTermAndProblem(String term, Problem problem) {
+    return new Alert(
+        rule,
+        problem,
+        term,
+        value,
+        level,
+        risingSince,
+        fallingSince,
+        changedAt,
+        firings,
+        announced);
   }
 }

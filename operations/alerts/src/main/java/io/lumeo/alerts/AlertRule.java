@@ -1,7 +1,6 @@
 package io.lumeo.alerts;
 
 import io.lumeo.alerts.metrics.Metric;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.MessageCatalog;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
@@ -139,23 +138,35 @@ public record AlertRule(
 
   /// Returns a copy with the given thresholds.
   public AlertRule withSteps(List<Step> others) {
-    return JsonRecordMapper.with(this, "steps", others);
+    return new AlertRule(
+        code, measure, direction, others, hysteresis, quantity, hold, clearAfter, next, overrides);
   }
 
   /// Returns a copy with the given hold time.
   public AlertRule withHold(Duration other) {
-    return JsonRecordMapper.with(this, "hold", other);
+    return new AlertRule(
+        code, measure, direction, steps, hysteresis, quantity, other, clearAfter, next, overrides);
   }
 
   /// Returns a copy with per-object thresholds.
   public AlertRule withOverrides(Map<SortedMap<String, String>, List<Step>> others) {
-    return JsonRecordMapper.with(this, "overrides", others);
+    return new AlertRule(
+        code, measure, direction, steps, hysteresis, quantity, hold, clearAfter, next, others);
   }
 
   /// Returns a copy whose built-in next steps use the given command options.
   public AlertRule withCommandOptions(List<String> options) {
-    return JsonRecordMapper.with(
-        this, "next", next.stream().map(step -> step.withOptions(options)).toList());
+    return new AlertRule(
+        code,
+        measure,
+        direction,
+        steps,
+        hysteresis,
+        quantity,
+        hold,
+        clearAfter,
+        next.stream().map(step -> step.withOptions(options)).toList(),
+        overrides);
   }
 
   /// Whether the rule is driven by a health check instead of an inventory metric.

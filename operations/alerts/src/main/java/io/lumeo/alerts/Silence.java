@@ -37,6 +37,11 @@ public record Silence(
         && matchers.stream().allMatch(matcher -> matcher.matches(labels(alert, severity)));
   }
 
+  /// Returns a copy with another ID.
+  public Silence withId(String id) {
+    return new Silence(id, matchers, from, until, author, reason);
+  }
+
   private static Map<String, String> labels(Alert alert, Severity severity) {
     var labels = new TreeMap<>(alert.labels());
     labels.put("alertname", alert.rule());

@@ -5,17 +5,18 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.alerts.metrics.StorageMetrics;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.UsageSample;
+import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.ChangeRemedyConverter;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.ProblemCollector;
 import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
+import io.lumeo.testing.RecordCopy;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -192,19 +193,16 @@ class RemedyPlannerTest {
   void anAlertNamesASnapshotByItsVolumeInsteadOfItsAlias() {
     var host = InventoryFixtures.db1();
     var snapshot =
-        JsonRecordMapper.with(
-                host.volume("vg0/root-snap").orElseThrow(),
-                Map.of(
-                    "name",
-                    "monday+1",
-                    "tags",
-                    new TreeSet<>(List.of("lumeo.alias=monday+1/monday")),
-                    "health",
-                    new HealthStatus(HealthStatus.State.INVALID, "full")))
+        RecordCopy.of(host.volume("vg0/root-snap").orElseThrow())
+            .set(Volume::name)
+            .to("monday+1")
+            .set(Volume::tags)
+            .to(new TreeSet<>(List.of("lumeo.alias=monday+1/monday")))
+            .set(Volume::health)
+            .to(new HealthStatus(HealthStatus.State.INVALID, "full"))
+            .build()
             .resolveAlias();
-    var inventory =
-        JsonRecordMapper.with(
-            host, "volumes", List.of(host.volume("vg0/root").orElseThrow(), snapshot));
+    var inventory = host.withVolumes(List.of(host.volume("vg0/root").orElseThrow(), snapshot));
     var advisor =
         new RemedyAdvisor(
             inventory,

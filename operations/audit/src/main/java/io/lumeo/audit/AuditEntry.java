@@ -1,9 +1,7 @@
 package io.lumeo.audit;
 
-import io.lumeo.common.json.JsonRecordMapper;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -61,7 +59,9 @@ public record AuditEntry(
 
   /// Returns a copy with this storage system name.
   public AuditEntry withSystem(String name) {
-    return JsonRecordMapper.with(this, "system", name);
+    return new AuditEntry(
+        actor, source, verb, name, targets, decision, executed, duration, before, after, backup,
+        result, reason);
   }
 
   /// The system and the reason, for display: `db1: hourly run`.
@@ -71,20 +71,46 @@ public record AuditEntry(
 
   /// Returns a copy with these targets and decision hash.
   public AuditEntry withTargets(List<String> uuids, String decisionHash) {
-    return JsonRecordMapper.with(
-        this, Map.of("targets", List.copyOf(uuids), "decision", decisionHash));
+    return new AuditEntry(
+        actor,
+        source,
+        verb,
+        system,
+        List.copyOf(uuids),
+        decisionHash,
+        executed,
+        duration,
+        before,
+        after,
+        backup,
+        result,
+        reason);
   }
 
   /// Returns a copy with the executed commands.
   public AuditEntry withCommands(
       List<ExecutedCommand> commands, Duration elapsed, Optional<String> backupFile) {
-    return JsonRecordMapper.with(
-        this, Map.of("executed", List.copyOf(commands), "duration", elapsed, "backup", backupFile));
+    return new AuditEntry(
+        actor,
+        source,
+        verb,
+        system,
+        targets,
+        decision,
+        List.copyOf(commands),
+        elapsed,
+        before,
+        after,
+        backupFile,
+        result,
+        reason);
   }
 
   /// Returns a copy with the values before and after the change.
   public AuditEntry withChanges(SortedMap<String, String> from, SortedMap<String, String> to) {
-    return JsonRecordMapper.with(this, Map.of("before", from, "after", to));
+    return new AuditEntry(
+        actor, source, verb, system, targets, decision, executed, duration, from, to, backup,
+        result, reason);
   }
 
   /// Returns whether this entry records the start of a change.

@@ -2,7 +2,6 @@ package io.lumeo.configuration;
 
 import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.channel.NotificationChannel;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.settings.AlertChannelsConfigSection;
 import io.lumeo.configuration.settings.AlertsConfigSection;
 import io.lumeo.configuration.settings.AuditSettings;
@@ -31,7 +30,6 @@ import io.lumeo.storage.StorageSystemException;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -132,7 +130,25 @@ public record Configuration(
 
   /// Returns a copy that records its main file.
   public Configuration withFile(Path main) {
-    return JsonRecordMapper.with(this, "file", Optional.of(main.toAbsolutePath().normalize()));
+    return new Configuration(
+        state,
+        database,
+        audit,
+        hosts,
+        repositories,
+        policies,
+        trash,
+        scrub,
+        growth,
+        overProvisioning,
+        trim,
+        monitors,
+        alerts,
+        channels,
+        reports,
+        metrics,
+        server,
+        Optional.of(main.toAbsolutePath().normalize()));
   }
 
   /// Returns the options that make a command use this configuration. Without them, a system's name
@@ -148,9 +164,26 @@ public record Configuration(
   /// @param state the directory of the state file and of the audit record
   public static Configuration defaults(Path state) {
     var defaults = SECTION.defaults();
-    var audit = JsonRecordMapper.with(defaults.audit, "file", state.resolve("audit.jsonl"));
-    return JsonRecordMapper.with(
-        defaults, Map.of("state", state, "audit", audit, "metrics", new MetricsSettings(0)));
+    var audit = defaults.audit.withFile(state.resolve("audit.jsonl"));
+    return new Configuration(
+        state,
+        defaults.database,
+        audit,
+        defaults.hosts,
+        defaults.repositories,
+        defaults.policies,
+        defaults.trash,
+        defaults.scrub,
+        defaults.growth,
+        defaults.overProvisioning,
+        defaults.trim,
+        defaults.monitors,
+        defaults.alerts,
+        defaults.channels,
+        defaults.reports,
+        new MetricsSettings(0),
+        defaults.server,
+        defaults.file);
   }
 
   /// All owners of snapshots: the policies, and the derived policies of their copies.
@@ -232,15 +265,9 @@ public record Configuration(
     var repositories = values.list("repositories", RepositorySettings.class);
     return values.list("policies", PolicySettings.class).stream()
         .map(policy ->
-            JsonRecordMapper.with(
-                policy,
-                Map.of(
-                    "overProvisioning",
-                    limits,
-                    "backups",
-                    policy.backups().stream()
-                        .map(backups -> backups.resolve(repositories))
-                        .toList())))
+            policy.withSharedSettings(
+                limits,
+                policy.backups().stream().map(backups -> backups.resolve(repositories)).toList()))
         .toList();
   }
 }

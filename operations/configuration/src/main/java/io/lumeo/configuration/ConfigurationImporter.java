@@ -1,6 +1,5 @@
 package io.lumeo.configuration;
 
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.YamlWriter;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.syntax.ConfigErrorText;
@@ -190,7 +189,7 @@ public final class ConfigurationImporter {
         findSecrets(title, existing.orElse(item), result.secrets);
       }
     }
-    return JsonRecordMapper.with(result, "sources", sources);
+    return new ImportResult(sources, result.added, result.kept, result.omitted, result.secrets);
   }
 
   private static String addressKey(String list) {

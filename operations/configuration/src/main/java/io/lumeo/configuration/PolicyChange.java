@@ -42,4 +42,10 @@ public record PolicyChange(
   public static PolicyChange pause(boolean paused) {
     return new PolicyChange(List.of(), null, null, null, null, Map.of(), paused);
   }
+
+  /// Returns a copy with other volume selectors.
+  public PolicyChange withVolumes(List<VolumeSelector> volumes) {
+    return new PolicyChange(
+        volumes, schedule, zone, title, keep, retention, paused, backups, stoppedBackups, together);
+  }
 }

@@ -4,15 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.forecasts.trend.BurstFillRate;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.PoolTraits;
 import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.testing.RecordCopy;
 import io.lumeo.testing.SamplePoolTraits;
 import java.time.Duration;
 import java.time.Instant;
@@ -246,11 +247,14 @@ class CapacityTest {
   @Test
   void provisionedSizeIncludesReplicas() {
     var replicas = new VolumeOption(VolumeOption.REPLICAS, "", List.of("1", "2", "3"), "3");
-    var traits = JsonRecordMapper.with(POOL.traits(), "volumeOptions", List.of(replicas));
-    var cluster = JsonRecordMapper.with(POOL, "traits", traits);
+    var traits =
+        RecordCopy.of(POOL.traits()).set(PoolTraits::volumeOptions).to(List.of(replicas)).build();
+    var cluster = RecordCopy.of(POOL).set(Pool::traits).to(traits).build();
     var twice =
-        JsonRecordMapper.with(
-            volume("a", Volume.Kind.THIN, 1500, true), "layout", new RaidLayout(1, 2));
+        RecordCopy.of(volume("a", Volume.Kind.THIN, 1500, true))
+            .set(Volume::layout)
+            .to(new RaidLayout(1, 2))
+            .build();
     var inventory =
         new Inventory("host", NOW, List.of(cluster), List.of(twice), List.of(), List.of());
 

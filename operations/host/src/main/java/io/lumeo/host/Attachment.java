@@ -1,7 +1,6 @@
 package io.lumeo.host;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.problem.RemedyAction;
 import java.io.IOException;
@@ -103,7 +102,7 @@ public record Attachment(
   }
 
   Attachment decrypted(Decryption how) {
-    return JsonRecordMapper.with(this, "decryption", how);
+    return new Attachment(id, name, snapshot, directory, owner, purpose, source, how);
   }
 
   /// As [#decrypted], but rejects a logical volume: LVM would resize and snapshot it without its
@@ -139,5 +138,9 @@ public record Attachment(
     } catch (IOException _) {
       return false; // the caller cannot reach one of them
     }
+  }
+
+  Attachment movedTo(@Nullable String directory, VolumeSource source) {
+    return new Attachment(id, name, snapshot, directory, owner, purpose, source, decryption);
   }
 }

@@ -2,7 +2,6 @@ package io.lumeo.host;
 
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
@@ -131,9 +130,7 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
     openVolumes = open;
     return attached.isEmpty()
         ? inventory
-        : JsonRecordMapper.with(
-            inventory,
-            "volumes",
+        : inventory.withVolumes(
             inventory.volumes().stream()
                 .map(volume -> withAttachment(volume, attached.get(volume.uuid())))
                 .toList());
@@ -145,25 +142,20 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
     }
     var fileSystem = status.fileSystem();
     if (fileSystem == null) {
-      return status.attachment().isOwnDevice()
-          ? volume
-          : JsonRecordMapper.with(volume, "open", true);
+      return status.attachment().isOwnDevice() ? volume : volume.openedWith(volume.fileSystem());
     }
     var uuid = volume.fileSystem() == null ? null : volume.fileSystem().uuid();
     if (uuid != null) {
-      fileSystem = JsonRecordMapper.with(fileSystem, "uuid", uuid);
+      fileSystem = fileSystem.withUuid(uuid);
     }
     var waiting =
         volume.open() || fileSystem.problem() != null
             ? Optional.<String>empty()
             : status.attachment().source().serverProblem();
     if (waiting.isPresent()) {
-      fileSystem =
-          JsonRecordMapper.with(
-              fileSystem,
-              Map.of("state", FileSystemInfo.MountState.WAITING, "problem", waiting.get()));
+      fileSystem = fileSystem.withState(FileSystemInfo.MountState.WAITING, waiting.get());
     }
-    return JsonRecordMapper.with(volume, Map.of("open", true, "fileSystem", fileSystem));
+    return volume.openedWith(fileSystem);
   }
 
   // --- changes

@@ -286,16 +286,11 @@ public final class DeviceAttacher {
     var old = attachment.source().socket().orElse(null);
     var socket = old == null ? null : PoolReference.relocate(old, source, target);
     var moved =
-        JsonRecordMapper.with(
-            attachment,
-            Map.of(
-                "directory",
-                target.toString(),
-                "source",
-                JsonRecordMapper.with(
-                    attachment.source(),
-                    "address",
-                    address.replace("?socket=" + old, "?socket=" + socket))));
+        attachment.movedTo(
+            target.toString(),
+            attachment
+                .source()
+                .withAddress(address.replace("?socket=" + old, "?socket=" + socket)));
     try (var _ = lock(directory)) {
       boolean isServed = socket != null && !socket.equals(old) && UnixSockets.isListening(socket);
       if (isServed && proxy(directory).isRunning()) {

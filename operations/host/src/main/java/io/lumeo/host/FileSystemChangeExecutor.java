@@ -1,7 +1,6 @@
 package io.lumeo.host;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.host.kernel.KernelDevices;
 import io.lumeo.storage.FileSystemInfo;
@@ -17,7 +16,6 @@ import io.lumeo.storage.plan.PlanOutcome;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -94,18 +92,13 @@ record FileSystemChangeExecutor(
     if (change.fileSystem() == Change.FileSystemResize.GROW) {
       require("grow", growthObstacle());
     }
-    var plan = JsonRecordMapper.with(planner.plan(volumeOnly(change)), "change", change);
+    var plan = planner.plan(volumeOnly(change)).withChange(change);
     if (plan.isEmpty()) {
       return plan;
     }
     if (growsFileSystem(change)) {
-      return JsonRecordMapper.with(
-          plan,
-          Map.of(
-              "expected",
-              Stream.concat(plan.expected().stream(), Stream.of(filled())).toList(),
-              "notes",
-              List.of()));
+      return plan.withExpectedAndNotes(
+          Stream.concat(plan.expected().stream(), Stream.of(filled())).toList(), List.of());
     }
     if (status.fileSystem() != null && change.fileSystem() != Change.FileSystemResize.LEAVE) {
       return plan.withWarning(
@@ -143,7 +136,7 @@ record FileSystemChangeExecutor(
 
   private PlanOutcome extend(Plan plan, Change.ExtendVolume change, ProgressMonitor progress)
       throws StorageSystemException {
-    var outcome = driver.apply(JsonRecordMapper.with(plan, "change", volumeOnly(change)), progress);
+    var outcome = driver.apply(plan.withChange(volumeOnly(change)), progress);
     if (deviceObstacle().isPresent()) {
       return outcome;
     }

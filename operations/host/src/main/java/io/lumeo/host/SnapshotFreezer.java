@@ -2,7 +2,6 @@ package io.lumeo.host;
 
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
@@ -56,7 +55,7 @@ record SnapshotFreezer(
             warning(
                 "snapshot", volume.name(), "Lumeo cannot freeze the client that uses the volume"));
       }
-      snapshots.add(JsonRecordMapper.with(snapshot, "tags", tags));
+      snapshots.add(snapshot.withTags(tags));
     }
     if (warnings.isEmpty()) {
       return plan;

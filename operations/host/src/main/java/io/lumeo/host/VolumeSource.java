@@ -93,6 +93,10 @@ public record VolumeSource(
     return claim == null ? this : held();
   }
 
+  VolumeSource withAddress(String address) {
+    return new VolumeSource(address, readOnly, generation, claim, remote);
+  }
+
   private VolumeSource held() {
     return address.startsWith("nbd")
         ? new VolumeSource(address, readOnly, null, UUID.randomUUID().toString(), remote)

@@ -73,4 +73,9 @@ public record RetentionCandidate(
   boolean is(State state) {
     return states.contains(state);
   }
+
+  /// Returns a copy with other holds.
+  public RetentionCandidate withHolds(SortedSet<String> holds) {
+    return new RetentionCandidate(uuid, name, volume, createdAt, owner, holds, states, classes);
+  }
 }

@@ -8,10 +8,10 @@ import io.lumeo.alerts.AlertState;
 import io.lumeo.alerts.DisplayedHealthStatus;
 import io.lumeo.alerts.UsageThresholds;
 import io.lumeo.alerts.metrics.MetricSample;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.Severity;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.testing.RecordCopy;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -114,8 +114,10 @@ class MarkdownReportRendererTest {
   @Test
   void reportsDegradedPoolBeforeAlert() {
     var degraded =
-        JsonRecordMapper.with(
-            pool("new", 10, 0, growth(List.of())), "status", DisplayedHealthStatus.WARNING);
+        RecordCopy.of(pool("new", 10, 0, growth(List.of())))
+            .set(PoolReport::status)
+            .to(DisplayedHealthStatus.WARNING)
+            .build();
     assertThat(reportOf(degraded)).contains("is not healthy").doesNotContain("No action required");
   }
 
@@ -167,7 +169,7 @@ class MarkdownReportRendererTest {
             List.of(),
             List.of());
     return MarkdownReportRenderer.render(
-        JsonRecordMapper.with(SampleReport.empty(), "hosts", List.of(host)));
+        RecordCopy.of(SampleReport.empty()).set(ReportData::hosts).to(List.of(host)).build());
   }
 
   @Test

@@ -34,4 +34,9 @@ public record ChangeSetResult(
   public List<PlanOutcome> outcomes() {
     return results.stream().flatMap(result -> result.outcome().stream()).toList();
   }
+
+  /// Returns a copy with other deselections.
+  public ChangeSetResult withDeselections(List<Deselection> deselections) {
+    return new ChangeSetResult(results, summary, hints, idlePolicies, deselections);
+  }
 }

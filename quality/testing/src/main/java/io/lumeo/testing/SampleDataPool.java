@@ -1,6 +1,5 @@
 package io.lumeo.testing;
 
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.PoolTraits;
@@ -43,11 +42,13 @@ public final class SampleDataPool {
         "host",
         Instant.EPOCH,
         List.of(
-            pool("names", JsonRecordMapper.with(plain, "dataPool", "data"), 1),
+            pool("names", RecordCopy.of(plain).set(PoolTraits::dataPool).to("data").build(), 1),
             pool("data", plain, 1000)),
         List.of(
-            JsonRecordMapper.with(
-                db, "attributes", new Volume.Attributes(null, null, null, null, "data", null))),
+            RecordCopy.of(db)
+                .set(Volume::attributes)
+                .to(new Volume.Attributes(null, null, null, null, "data", null))
+                .build()),
         List.of(),
         List.of());
   }

@@ -1,6 +1,5 @@
 package io.lumeo.copies;
 
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
@@ -18,7 +17,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
@@ -47,19 +45,14 @@ public final class SalvagedSnapshotView extends ForwardingStorageSystem {
             old.dataPool(),
             old.sequence());
     salvaged =
-        JsonRecordMapper.with(
-            damaged,
-            Map.of(
-                "uuid",
+        damaged
+            .withIdentity(
                 UUID.nameUUIDFromBytes(
                         ("unreadable " + damaged.uuid()).getBytes(StandardCharsets.UTF_8))
                     .toString(),
-                "name",
                 damaged.name() + "-salvaged",
-                "tags",
-                VolumeTags.withInherited(List.of(VolumeTags.SALVAGED), damaged.tags()),
-                "attributes",
-                withoutAliasOrDamage));
+                withoutAliasOrDamage)
+            .withTags(VolumeTags.withInherited(List.of(VolumeTags.SALVAGED), damaged.tags()));
   }
 
   /// The added snapshot.
@@ -110,9 +103,7 @@ public final class SalvagedSnapshotView extends ForwardingStorageSystem {
   }
 
   private Inventory withSnapshot(Inventory inventory) {
-    return JsonRecordMapper.with(
-        inventory,
-        "volumes",
+    return inventory.withVolumes(
         Stream.concat(inventory.volumes().stream(), Stream.of(salvaged)).toList());
   }
 

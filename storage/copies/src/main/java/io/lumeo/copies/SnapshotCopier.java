@@ -1,7 +1,6 @@
 package io.lumeo.copies;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
@@ -376,7 +375,7 @@ public final class SnapshotCopier {
         // Keep the name if it must start over. A policy's tags record the requested name, and a
         // copy with another one would count as renamed.
         if (!VolumeTags.hasPolicy(request.tags())) {
-          request = JsonRecordMapper.with(request, "name", incomplete.name());
+          request = request.withName(incomplete.name());
         }
         return incomplete.uuid();
       }

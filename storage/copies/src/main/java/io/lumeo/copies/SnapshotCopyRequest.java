@@ -11,4 +11,8 @@ import java.util.SortedSet;
 /// @param holder the name of the hold that keeps the source snapshot as the next base: letters,
 ///   digits and `_+.-`
 public record SnapshotCopyRequest(
-    String snapshot, String pool, String name, SortedSet<String> tags, String holder) {}
+    String snapshot, String pool, String name, SortedSet<String> tags, String holder) {
+  SnapshotCopyRequest withName(String name) {
+    return new SnapshotCopyRequest(snapshot, pool, name, tags, holder);
+  }
+}

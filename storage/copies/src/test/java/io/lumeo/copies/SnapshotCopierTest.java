@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
@@ -20,6 +19,7 @@ import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.testing.InMemoryStorageSystem;
 import io.lumeo.testing.InMemoryStorageSystem.InjectedFault;
+import io.lumeo.testing.RecordCopy;
 import io.lumeo.testing.SeededTest;
 import java.time.Duration;
 import java.time.Instant;
@@ -259,9 +259,7 @@ class SnapshotCopierTest {
     var monday = snapshot("monday");
     there.overwrite(copy(monday).volume(), new VolumeRange(5 * MIB, 64 * KIB));
 
-    var again =
-        copier.copy(
-            JsonRecordMapper.with(request(monday), "name", "again"), ProgressMonitor.none());
+    var again = copier.copy(request(monday).withName("again"), ProgressMonitor.none());
 
     assertThat(again.unchanged()).isFalse();
     assertThat(here.hasSameContent(monday.uuid(), there, again.volume())).isTrue();
@@ -350,7 +348,9 @@ class SnapshotCopierTest {
     var tags = new TreeSet<>(List.of("lumeo.policy=p", "lumeo.name=home-monday"));
 
     var copied =
-        copier.copy(JsonRecordMapper.with(request(monday), "tags", tags), ProgressMonitor.none());
+        copier.copy(
+            RecordCopy.of(request(monday)).set(SnapshotCopyRequest::tags).to(tags).build(),
+            ProgressMonitor.none());
 
     assertThat(copied.name()).isEqualTo("home-monday");
   }

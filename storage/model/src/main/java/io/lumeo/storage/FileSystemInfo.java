@@ -79,4 +79,16 @@ public record FileSystemInfo(
   public boolean isLocked() {
     return type.equals(ENCRYPTED) && unlockedDevice == null;
   }
+
+  /// Returns a copy with another UUID.
+  public FileSystemInfo withUuid(@Nullable String uuid) {
+    return new FileSystemInfo(
+        type, uuid, mountPoint, usage, unlockedDevice, mountPoints, state, problem);
+  }
+
+  /// Returns a copy with another mount state and the problem that explains it.
+  public FileSystemInfo withState(MountState state, @Nullable String problem) {
+    return new FileSystemInfo(
+        type, uuid, mountPoint, usage, unlockedDevice, mountPoints, state, problem);
+  }
 }

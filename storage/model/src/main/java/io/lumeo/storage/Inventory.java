@@ -1,6 +1,5 @@
 package io.lumeo.storage;
 
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.naming.SnapshotNamingRules;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.time.Instant;
@@ -60,6 +59,11 @@ public record Inventory(
         isStale);
   }
 
+  /// Returns a copy with other volumes.
+  public Inventory withVolumes(List<Volume> volumes) {
+    return new Inventory(system, takenAt, pools, volumes, devices, warnings, isStale);
+  }
+
   private static Pool withUsage(Pool pool, @Nullable UsageSample sample) {
     return sample == null ? pool : sample.applyTo(pool);
   }
@@ -71,7 +75,7 @@ public record Inventory(
   /// A copy in which `changed` replaces the volume with the same UUID.
   public Inventory withVolume(Volume changed) {
     var all = volumes.stream().map(it -> it.uuid().equals(changed.uuid()) ? changed : it).toList();
-    return JsonRecordMapper.with(this, "volumes", all);
+    return withVolumes(all);
   }
 
   /// The pool with this uuid, or this name.

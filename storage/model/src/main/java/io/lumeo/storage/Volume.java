@@ -2,7 +2,6 @@ package io.lumeo.storage;
 
 import io.lumeo.block.IoLimits;
 import io.lumeo.block.holder.VolumeHolder;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.health.HealthStatus;
@@ -13,7 +12,6 @@ import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
@@ -110,6 +108,19 @@ public record Volume(
     public Attributes(
         @Nullable String address, @Nullable Long quotaBytes, @Nullable String externalOrigin) {
       this(address, quotaBytes, externalOrigin, null);
+    }
+
+    private Attributes withAlias(@Nullable String alias) {
+      return new Attributes(
+          address,
+          quotaBytes,
+          externalOrigin,
+          exclusiveBytes,
+          dataPool,
+          sequence,
+          alias,
+          damage,
+          holders);
     }
   }
 
@@ -235,12 +246,7 @@ public record Volume(
   /// Applies [SnapshotAliasMapper] to a volume that a driver has built with its stored name.
   public Volume resolveAlias() {
     var resolved = SnapshotAliasMapper.nameOf(name, tags);
-    return resolved.equals(name)
-        ? this
-        : JsonRecordMapper.with(
-            this,
-            Map.of(
-                "name", resolved, "attributes", JsonRecordMapper.with(attributes, "alias", name)));
+    return resolved.equals(name) ? this : withIdentity(uuid, resolved, attributes.withAlias(name));
   }
 
   public VolumeRef ref() {
@@ -259,19 +265,72 @@ public record Volume(
 
   /// A copy with other tags.
   public Volume withTags(SortedSet<String> newTags) {
-    return newTags.equals(tags) ? this : JsonRecordMapper.with(this, "tags", newTags);
+    return newTags.equals(tags)
+        ? this
+        : copy(uuid, name, data, newTags, open, fileSystem, health, attributes);
   }
 
   /// A copy with new usage and health.
   ///
   /// @param newData null keeps the current usage
   public Volume withUsage(@Nullable SpaceUsage newData, HealthStatus newHealth) {
-    return newData == null
-        ? JsonRecordMapper.with(this, "health", newHealth)
-        : JsonRecordMapper.with(this, Map.of("data", newData, "health", newHealth));
+    return copy(
+        uuid,
+        name,
+        newData == null ? data : newData,
+        tags,
+        open,
+        fileSystem,
+        newHealth,
+        attributes);
   }
 
   public boolean supports(StorageCapability capability) {
     return capabilities.contains(capability);
+  }
+
+  /// Returns a copy with another name.
+  public Volume withName(String name) {
+    return withIdentity(uuid, name, attributes);
+  }
+
+  /// Returns a copy with another UUID, name and attributes.
+  public Volume withIdentity(String uuid, String name, Attributes attributes) {
+    return copy(uuid, name, data, tags, open, fileSystem, health, attributes);
+  }
+
+  /// Returns a copy that is open, with the given file system.
+  public Volume openedWith(@Nullable FileSystemInfo fileSystem) {
+    return copy(uuid, name, data, tags, true, fileSystem, health, attributes);
+  }
+
+  private Volume copy(
+      String uuid,
+      String name,
+      @Nullable SpaceUsage data,
+      SortedSet<String> tags,
+      boolean open,
+      @Nullable FileSystemInfo fileSystem,
+      HealthStatus health,
+      Attributes attributes) {
+    return new Volume(
+        uuid,
+        name,
+        pool,
+        kind,
+        sizeBytes,
+        path,
+        data,
+        origin,
+        createdAt,
+        tags,
+        active,
+        open,
+        readOnly,
+        fileSystem,
+        health,
+        capabilities,
+        layout,
+        attributes);
   }
 }

@@ -3,7 +3,6 @@ package io.lumeo.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.PoolTraits.SpaceSharing;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionReport.Verdict;
@@ -16,7 +15,6 @@ import io.lumeo.storage.plan.DataLossWarning;
 import java.time.Instant;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -139,8 +137,23 @@ public class InventoryTest {
   }
 
   private static Pool sharing(String name, SpaceSharing sharing, SpaceUsage data) {
-    var traits = JsonRecordMapper.with(GROUP.traits(), "sharing", sharing);
-    return JsonRecordMapper.with(pool(name, name, null), Map.of("traits", traits, "data", data));
+    return pool(name, name, null, traits(null, sharing), data);
+  }
+
+  private static PoolTraits traits(@Nullable String dataPool, SpaceSharing sharing) {
+    var base = GROUP.traits();
+    return new PoolTraits(
+        base.term(),
+        base.thin(),
+        base.foreignVolumes(),
+        base.metadataLimitBytes(),
+        base.hiddenMetadataReserve(),
+        base.snapshotLimits(),
+        base.snapshotNames(),
+        base.remedies(),
+        base.volumeOptions(),
+        dataPool,
+        sharing);
   }
 
   @Test
@@ -149,10 +162,16 @@ public class InventoryTest {
     assertThat(INVENTORY.volumesStoredIn(THIN_POOL)).containsExactly(VOLUME, SNAPSHOT, ORPHAN);
     assertThat(INVENTORY.volumesStoredIn(GROUP)).isEmpty();
     var names =
-        JsonRecordMapper.with(
-            GROUP, "traits", JsonRecordMapper.with(GROUP.traits(), "dataPool", "p-1"));
-    assertThat(JsonRecordMapper.with(INVENTORY, "pools", List.of(names, THIN_POOL)).dataPool("vg0"))
-        .contains(THIN_POOL);
+        pool(
+            GROUP.uuid(),
+            GROUP.name(),
+            null,
+            traits("p-1", GROUP.traits().sharing()),
+            GROUP.data());
+    var inventory =
+        new Inventory(
+            "here", Instant.EPOCH, List.of(names, THIN_POOL), List.of(), List.of(), List.of());
+    assertThat(inventory.dataPool("vg0")).contains(THIN_POOL);
   }
 
   @Test
@@ -209,12 +228,22 @@ public class InventoryTest {
   }
 
   private static Pool pool(String uuid, String name, @Nullable String parent) {
+    return pool(
+        uuid,
+        name,
+        parent,
+        RemedyAdvisorTest.traits(parent != null),
+        new SpaceUsage(1 << 30, 1 << 20));
+  }
+
+  private static Pool pool(
+      String uuid, String name, @Nullable String parent, PoolTraits traits, SpaceUsage data) {
     return new Pool(
         uuid,
         name,
-        RemedyAdvisorTest.traits(parent != null),
+        traits,
         parent,
-        new SpaceUsage(1 << 30, 1 << 20),
+        data,
         null,
         4 << 20,
         7,

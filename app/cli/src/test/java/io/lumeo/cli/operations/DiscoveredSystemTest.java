@@ -3,7 +3,6 @@ package io.lumeo.cli.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.lvm.HostFixture;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.storage.ForwardingStorageSystem;
@@ -11,12 +10,13 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageDriver;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.Volume;
 import io.lumeo.testing.FakeDriver;
+import io.lumeo.testing.RecordCopy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
-import java.util.Collections;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -55,9 +55,12 @@ class DiscoveredSystemTest {
         @Override
         public Inventory basicInventory() throws StorageSystemException {
           var all = inventory();
-          var unknown = Collections.<String, Object>singletonMap("data", null);
-          var bare = all.volumes().stream().map(it -> JsonRecordMapper.with(it, unknown)).toList();
-          return JsonRecordMapper.with(all, "volumes", bare);
+
+          var bare =
+              all.volumes().stream()
+                  .map(it -> RecordCopy.of(it).set(Volume::data).to(null).build())
+                  .toList();
+          return all.withVolumes(bare);
         }
       };
     }

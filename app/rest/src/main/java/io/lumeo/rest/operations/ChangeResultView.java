@@ -1,6 +1,5 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.CallerIdentity;
 import io.lumeo.service.ChangeSetResult;
 import io.lumeo.storage.plan.PlanView;
@@ -48,7 +47,7 @@ public record ChangeResultView(
                     + " policy's volumes")
                 .formatted(lost.policy(), lost.newName()));
       }
-      plan = JsonRecordMapper.with(plan, "notes", notes);
+      plan = plan.withNotes(notes);
     }
     if (ended.outcome().isEmpty()) {
       return new ChangeResultView(plan, Result.DRY_RUN, List.of(), List.of(), List.of(), List.of());

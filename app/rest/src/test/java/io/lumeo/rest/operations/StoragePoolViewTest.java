@@ -3,11 +3,12 @@ package io.lumeo.rest.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.alerts.HealthOverview;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.Pool;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.HostShell;
 import io.lumeo.storage.health.RemedyCommandTarget;
+import io.lumeo.testing.RecordCopy;
 import io.lumeo.testing.SampleDataPool;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -25,7 +26,7 @@ class StoragePoolViewTest {
             HealthStatus.State.FAILED,
             "it has failed",
             RemedyAction.CHECK_POOL.of().withInstruction("run '{command}'"));
-    var failed = JsonRecordMapper.with(inventory.pools().getFirst(), "health", health);
+    var failed = RecordCopy.of(inventory.pools().getFirst()).set(Pool::health).to(health).build();
 
     assertThat(StoragePoolView.of(inventory, failed, STATUSES, DB1).healthReason())
         .isEqualTo("it has failed; run '%s --system db1'", RemedyAction.CHECK_POOL.of().command());

@@ -123,28 +123,6 @@ public final class JsonRecordMapper {
                 .toArray()));
   }
 
-  /// A copy of a record with another value for one component.
-  public static <T extends Record> T with(T item, String component, Object value) {
-    return with(item, Map.of(component, value));
-  }
-
-  /// A copy of a record with other values for the named components.
-  public static <T extends Record> T with(T item, Map<String, Object> changes) {
-    var type = RecordReflectionCache.of(item.getClass());
-    if (!type.components().keySet().containsAll(changes.keySet())) {
-      throw new AssertionError(
-          "record %s does not have all of these components: %s"
-              .formatted(item.getClass(), changes.keySet()));
-    }
-    var arguments = new ArrayList<@Nullable Object>();
-    type.components()
-        .forEach((name, old) ->
-            arguments.add(changes.containsKey(name) ? changes.get(name) : old.valueIn(item)));
-    @SuppressWarnings("unchecked") // created by the constructor of its own class
-    var copy = (T) type.construct(arguments.toArray());
-    return copy;
-  }
-
   /// The external name of an enum constant: `OUT_OF_DATA_SPACE` is `out-of-data-space`.
   public static String enumName(Enum<?> constant) {
     return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');

@@ -200,7 +200,7 @@ public final class ClusterNode implements Closeable {
 
   /// Records a configuration change applied at runtime.
   void reconfigure(NodeConfiguration.RoleConfig role) {
-    configuration = JsonRecordMapper.with(configuration, "role", role);
+    configuration = configuration.withRole(role);
   }
 
   Consumer<Throwable> onFatal() {

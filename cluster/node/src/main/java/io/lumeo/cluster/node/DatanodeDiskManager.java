@@ -10,7 +10,6 @@ import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.cluster.store.CachingExtentStore;
 import io.lumeo.cluster.store.ExtentStore;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -123,9 +122,7 @@ final class DatanodeDiskManager {
                     added.isEmpty() ? "none" : String.join(", ", added)),
             e);
       }
-      role =
-          JsonRecordMapper.with(
-              role, "disks", Stream.concat(role.disks().stream(), Stream.of(disk)).toList());
+      role = role.withDisks(Stream.concat(role.disks().stream(), Stream.of(disk)).toList());
       node.reconfigure(role);
       LOG.log(Level.INFO, "added disk {0} at {1}", disk.name(), disk.directory());
     }
@@ -146,13 +143,12 @@ final class DatanodeDiskManager {
     int index = names(disks).indexOf(wanted.name());
     if (store == null
         || wanted.capacityBytes() < store.capacityBytes() + ExtentGeometry.STANDARD.blockBytes()
-        || !wanted.equals(
-            JsonRecordMapper.with(disks.get(index), "capacityBytes", wanted.capacityBytes()))) {
+        || !wanted.equals(disks.get(index).withCapacityBytes(wanted.capacityBytes()))) {
       return false;
     }
     store.growTo(wanted.capacityBytes());
     disks.set(index, wanted);
-    role = JsonRecordMapper.with(role, "disks", List.copyOf(disks));
+    role = role.withDisks(List.copyOf(disks));
     node.reconfigure(role);
     LOG.log(
         Level.INFO,

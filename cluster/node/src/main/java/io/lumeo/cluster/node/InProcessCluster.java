@@ -1,6 +1,5 @@
 package io.lumeo.cluster.node;
 
-import io.lumeo.common.json.JsonRecordMapper;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -133,11 +132,7 @@ public final class InProcessCluster implements Closeable {
 
   private static NodeConfiguration withMaxElectionTimeout(NodeConfiguration node) {
     return node.role() instanceof NodeConfiguration.MasterConfig master
-        ? JsonRecordMapper.with(
-            node,
-            "role",
-            JsonRecordMapper.with(
-                master, "electionTimeout", NodeConfiguration.MAX_ELECTION_TIMEOUT))
+        ? node.withRole(master.withElectionTimeout(NodeConfiguration.MAX_ELECTION_TIMEOUT))
         : node;
   }
 

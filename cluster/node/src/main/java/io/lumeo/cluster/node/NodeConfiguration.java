@@ -6,7 +6,6 @@ import io.lumeo.cluster.network.NbdServerNames;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicatedLog;
-import io.lumeo.common.json.JsonRecordMapper;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -56,7 +55,11 @@ public record NodeConfiguration(
   ///   timeouts
   public record MasterConfig(
       int raftPort, Duration electionTimeout, Duration firstElectionTimeout, long maxLogBytes)
-      implements RoleConfig {}
+      implements RoleConfig {
+    MasterConfig withElectionTimeout(Duration electionTimeout) {
+      return new MasterConfig(raftPort, electionTimeout, firstElectionTimeout, maxLogBytes);
+    }
+  }
 
   /// The settings of a datanode.
   ///
@@ -71,7 +74,13 @@ public record NodeConfiguration(
       int readThreads,
       long readCacheBytes,
       boolean asyncWal)
-      implements RoleConfig {}
+      implements RoleConfig {
+    /// Returns a copy with other disks.
+    public DatanodeConfig withDisks(List<DiskConfig> disks) {
+      return new DatanodeConfig(
+          zone, disks, maxConcurrentWrites, readThreads, readCacheBytes, asyncWal);
+    }
+  }
 
   /// The settings of a gateway.
   ///
@@ -88,7 +97,12 @@ public record NodeConfiguration(
   /// A disk of a datanode.
   ///
   /// @param capacityBytes may grow, and never shrinks; 0 for nine tenths of what is free
-  public record DiskConfig(String name, Path directory, long capacityBytes, boolean performance) {}
+  public record DiskConfig(String name, Path directory, long capacityBytes, boolean performance) {
+    /// Returns a copy with another capacity.
+    public DiskConfig withCapacityBytes(long capacityBytes) {
+      return new DiskConfig(name, directory, capacityBytes, performance);
+    }
+  }
 
   /// Reads a file: JSON if its name ends in `.json`, else YAML. Relative paths start at its
   /// directory.
@@ -179,6 +193,24 @@ public record NodeConfiguration(
     return new ReplicatedLog.RaftMember(id, endpoint(), endpoint(master.raftPort()));
   }
 
+  /// Returns a copy with other role settings.
+  public NodeConfiguration withRole(RoleConfig role) {
+    return new NodeConfiguration(
+        file,
+        id,
+        address,
+        listen,
+        port,
+        host,
+        dataDirectory,
+        logDirectory,
+        masters,
+        joinToken,
+        timings,
+        role,
+        apiTrustedAddresses);
+  }
+
   private static int defaultPort(PeerIdentity.Role role) {
     return role == PeerIdentity.Role.MASTER
         ? 9000
@@ -195,7 +227,7 @@ public record NodeConfiguration(
             100,
             standard.suspect().toMillis() / 3,
             standard.heartbeat().toMillis());
-    return JsonRecordMapper.with(standard, "heartbeat", Duration.ofMillis(millis));
+    return standard.withHeartbeat(Duration.ofMillis(millis));
   }
 
   private static MasterConfig master(NodeConfigParser keys, int port) throws StorageException {

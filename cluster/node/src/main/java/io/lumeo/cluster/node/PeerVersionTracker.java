@@ -12,7 +12,6 @@ import io.lumeo.cluster.protocol.RpcHandler;
 import io.lumeo.cluster.protocol.SoftwareVersion;
 import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.Problem;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -122,8 +121,7 @@ final class PeerVersionTracker {
                   problems.add(ClusterProblemFactory.protocolConflict(node, software, reason)));
         });
     problems.addAll(status.problems());
-    return JsonRecordMapper.with(
-        status, Map.of("versions", List.copyOf(versions), "problems", List.copyOf(problems)));
+    return status.withVersionsAndProblems(List.copyOf(versions), List.copyOf(problems));
   }
 
   /// Never fails: unreachable nodes are reported elsewhere.

@@ -11,7 +11,6 @@ import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.status.MasterRestoreReport;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.RetryWindow;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.common.text.UnitFormat;
 import java.io.Closeable;
@@ -121,10 +120,8 @@ public final class RestoreDrill {
     var node = layout.node(DATANODE);
     var role = (NodeConfiguration.DatanodeConfig) node.role();
     var disk = role.disks().getFirst();
-    var enlarged =
-        JsonRecordMapper.with(disk, "capacityBytes", disk.capacityBytes() + 2 * backup.sizeBytes());
-    return JsonRecordMapper.with(
-        node, "role", JsonRecordMapper.with(role, "disks", List.of(enlarged)));
+    var enlarged = disk.withCapacityBytes(disk.capacityBytes() + 2 * backup.sizeBytes());
+    return node.withRole(role.withDisks(List.of(enlarged)));
   }
 
   private MasterRestoreReport restoreMaster(ClusterAdminClient admin, long imageBytes)

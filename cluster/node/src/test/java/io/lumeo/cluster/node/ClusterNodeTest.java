@@ -11,9 +11,9 @@ import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.PeerIdentity;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.testing.Nightly;
+import io.lumeo.testing.RecordCopy;
 import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -200,16 +200,23 @@ class ClusterNodeTest {
           .hasMessageContaining("is in use");
       assertThatThrownBy(() ->
               ClusterNode.start(
-                  JsonRecordMapper.with(gateway, "dataDirectory", directory.resolve("other")),
+                  RecordCopy.of(gateway)
+                      .set(NodeConfiguration::dataDirectory)
+                      .to(directory.resolve("other"))
+                      .build(),
                   _ -> {}))
           .hasMessageContaining("cannot listen on");
     }
-    assertThatThrownBy(
-            () -> ClusterNode.start(JsonRecordMapper.with(gateway, "id", "other"), _ -> {}))
+    assertThatThrownBy(() ->
+            ClusterNode.start(
+                RecordCopy.of(gateway).set(NodeConfiguration::id).to("other").build(), _ -> {}))
         .hasMessageContaining("belongs to the gateway gateway-1");
     assertThatThrownBy(() ->
             ClusterNode.start(
-                JsonRecordMapper.with(gateway, "dataDirectory", directory.resolve("other")),
+                RecordCopy.of(gateway)
+                    .set(NodeConfiguration::dataDirectory)
+                    .to(directory.resolve("other"))
+                    .build(),
                 _ -> {}))
         .hasMessageContaining("has no certificate yet");
     assertThatThrownBy(() -> LocalCluster.create(new ClusterAdminDirectory(directory), shape))
@@ -222,10 +229,9 @@ class ClusterNodeTest {
     var disk =
         new NodeConfiguration.DiskConfig("d", directory.resolve("mount-point"), 1 << 30, false);
     var datanode =
-        JsonRecordMapper.with(
-            LocalCluster.create(new ClusterAdminDirectory(directory), shape).node("datanode-1"),
-            "role",
-            new NodeConfiguration.DatanodeConfig("z", List.of(disk), 1, 1, 0, false));
+        LocalCluster.create(new ClusterAdminDirectory(directory), shape)
+            .node("datanode-1")
+            .withRole(new NodeConfiguration.DatanodeConfig("z", List.of(disk), 1, 1, 0, false));
     ClusterNode.start(datanode, _ -> {}).close();
 
     Files.move(disk.directory(), directory.resolve("unmounted"));

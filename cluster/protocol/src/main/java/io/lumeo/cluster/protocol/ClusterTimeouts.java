@@ -32,4 +32,9 @@ public record ClusterTimeouts(
   public Duration targetLatency() {
     return replica.dividedBy(8);
   }
+
+  /// Returns a copy with another heartbeat interval.
+  public ClusterTimeouts withHeartbeat(Duration heartbeat) {
+    return new ClusterTimeouts(heartbeat, suspect, down, lease, replica, scan);
+  }
 }

@@ -25,7 +25,6 @@ import io.lumeo.cluster.protocol.status.MasterRestoreReport;
 import io.lumeo.cluster.protocol.status.NbdTlsListener;
 import io.lumeo.cluster.protocol.status.PendingRenewal;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.PlanBuilder;
@@ -88,7 +87,7 @@ public final class ClusterAdmin {
                                 : remedy.withOptions(commandOptions))
                         .toList()))
             .toList();
-    return ClusterView.of(JsonRecordMapper.with(status, "problems", problems));
+    return ClusterView.of(status.withProblems(problems));
   }
 
   /// The TCP ports on which the running gateways serve NBD.

@@ -11,10 +11,10 @@ import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.testing.RecordCopy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -63,12 +63,17 @@ class ClusterViewTest {
 
   private static ClusterUsableSpace usable(ClusterStatus.DatanodeInfo... nodes) {
     return ClusterUsableSpace.of(
-        JsonRecordMapper.with(status(List.of()), "datanodes", List.of(nodes)));
+        RecordCopy.of(status(List.of())).set(ClusterStatus::datanodes).to(List.of(nodes)).build());
   }
 
   private static ClusterStatus.DatanodeInfo datanode(boolean up, long size, long allocated) {
     var space = new ClusterStatus.SpaceUsage(size, 0, allocated, 0, 0, 0, size / 5);
-    return JsonRecordMapper.with(datanodes(1).getFirst(), Map.of("up", up, "space", space));
+    return RecordCopy.of(datanodes(1).getFirst())
+        .set(ClusterStatus.DatanodeInfo::up)
+        .to(up)
+        .set(ClusterStatus.DatanodeInfo::space)
+        .to(space)
+        .build();
   }
 
   @Test

@@ -45,4 +45,9 @@ public record AuditIntent(
         ? new AuditIntent(actor, user, verb, system, targets, name)
         : this;
   }
+
+  /// Returns a copy with other targets.
+  public AuditIntent withTargets(List<String> targets) {
+    return new AuditIntent(actor, source, verb, system, targets, name);
+  }
 }

@@ -2,7 +2,6 @@ package io.lumeo.agent.change;
 
 import io.lumeo.alerts.MetricUnit;
 import io.lumeo.audit.AuditEntry;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
@@ -52,10 +51,7 @@ public final class TrimMeasurement {
     return new JobActionResult.Done(
         bytes == 0
             ? outcome
-            : JsonRecordMapper.with(
-                outcome,
-                "effects",
-                List.of(MetricUnit.BYTES.format((double) bytes) + " reclaimed")),
+            : outcome.withEffects(List.of(MetricUnit.BYTES.format((double) bytes) + " reclaimed")),
         OptionalLong.of(bytes));
   }
 

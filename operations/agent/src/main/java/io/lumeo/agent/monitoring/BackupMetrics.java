@@ -6,7 +6,6 @@ import io.lumeo.agent.runs.VolumeSelection;
 import io.lumeo.alerts.metrics.Metric;
 import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.alerts.metrics.StorageMetrics;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.settings.BackupSettings;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.policies.RetentionCandidate;
@@ -111,7 +110,7 @@ record BackupMetrics(
         held.add(snapshot.uuid());
       }
       holds.removeIf(hold -> BackupSettings.isOf(policy.id(), hold));
-      unheld.add(JsonRecordMapper.with(snapshot, "holds", holds));
+      unheld.add(snapshot.withHolds(holds));
     }
     return RetentionPlanner.plan(unheld, policy.retention(), now).deletions().stream()
         .filter(snapshot -> held.contains(snapshot.uuid()))

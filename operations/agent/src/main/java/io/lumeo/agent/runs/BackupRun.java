@@ -5,7 +5,6 @@ import io.lumeo.agent.backup.RecoveryManifestBuilder;
 import io.lumeo.agent.backup.RepositorySession;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.copies.SnapshotCopier;
@@ -119,9 +118,7 @@ public record BackupRun(SnapshotCopyRun audit, Optional<Configuration> configura
             : intactManifest(session, existing, progress);
     var done =
         uploader.upload(
-            JsonRecordMapper.with(
-                options,
-                "provenance",
+            options.withProvenance(
                 new SnapshotUploader.Provenance(version, manifest.orElse(current), catalog::knows)),
             audit.applier(),
             progress);

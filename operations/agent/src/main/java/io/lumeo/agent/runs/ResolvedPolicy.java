@@ -1,7 +1,6 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.migration.VolumeMigration;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.policies.JobSchedule;
 import io.lumeo.policies.RetentionCandidate;
@@ -50,7 +49,7 @@ public record ResolvedPolicy(PolicySettings settings, JobSchedule timetable) {
 
   /// Whether it selects a volume now, and would not under another name.
   public boolean losesByRename(String host, Inventory before, Volume volume, String newName) {
-    var renamed = JsonRecordMapper.with(volume, "name", newName);
+    var renamed = volume.withName(newName);
     return volumes(host, before).contains(volume)
         && !volumes(host, before.withVolume(renamed)).contains(renamed);
   }

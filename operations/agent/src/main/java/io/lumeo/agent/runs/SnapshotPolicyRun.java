@@ -7,7 +7,6 @@ import io.lumeo.agent.libvirt.GuestFreeze;
 import io.lumeo.agent.libvirt.LibvirtDomain;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.DeferredInterrupt;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.settings.DomainSettings;
 import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.SnapshotTags;
@@ -272,7 +271,7 @@ final class SnapshotPolicyRun {
   private void createAtomically() throws IOException {
     var first = wanted.getFirst();
     var uuids = wanted.stream().map(one -> one.volume.uuid()).toList();
-    var intent = JsonRecordMapper.with(intent("snapshot.create", first.volume), "targets", uuids);
+    var intent = intent("snapshot.create", first.volume).withTargets(uuids);
     var change =
         new Change.CreateSnapshots(wanted.stream().map(one -> inGroup(one.change)).toList());
     var result = context.attempt(intent, change, first.reason);

@@ -17,7 +17,6 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.policies.AutoExtendTargetKind;
 import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.SnapshotTags;
@@ -35,6 +34,7 @@ import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.testing.InMemoryStorageSystem;
 import io.lumeo.testing.InMemoryStorageSystem.InjectedFault;
+import io.lumeo.testing.RecordCopy;
 import io.lumeo.testing.ScriptedCommandRunner;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -812,14 +812,15 @@ class SnapshotSchedulerTest {
             var can =
                 Set.of(StorageCapability.THIN_SNAPSHOT, StorageCapability.CROSS_POOL_SNAPSHOTS);
             var pools =
-                seen.pools().stream().map(it -> JsonRecordMapper.with(it, "capabilities", can));
-            return JsonRecordMapper.with(seen, "pools", pools.toList());
+                seen.pools().stream()
+                    .map(it -> RecordCopy.of(it).set(Pool::capabilities).to(can).build());
+            return RecordCopy.of(seen).set(Inventory::pools).to(pools.toList()).build();
           }
 
           @Override
           public Plan planFromCachedState(Change change) throws StorageSystemException {
             var first = ((Change.CreateSnapshots) change).snapshots().getFirst();
-            return JsonRecordMapper.with(system.plan(first), "change", change);
+            return system.plan(first).withChange(change);
           }
 
           @Override

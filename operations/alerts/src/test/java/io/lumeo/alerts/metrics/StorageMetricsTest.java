@@ -7,7 +7,6 @@ import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.AlertState;
 import io.lumeo.alerts.EvaluatorHarness;
 import io.lumeo.alerts.InventoryFixtures;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.PoolTraits;
@@ -16,6 +15,7 @@ import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.testing.RecordCopy;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -85,13 +85,25 @@ class StorageMetricsTest {
     var host = InventoryFixtures.db1();
     var whole = host.pool("lumeo-uuid").orElseThrow();
     var traits =
-        JsonRecordMapper.with(whole.traits(), "sharing", PoolTraits.SpaceSharing.ALL_SPACE);
+        RecordCopy.of(whole.traits())
+            .set(PoolTraits::sharing)
+            .to(PoolTraits.SpaceSharing.ALL_SPACE)
+            .build();
     var part =
-        JsonRecordMapper.with(whole, Map.of("uuid", "part", "name", "tenant", "traits", traits));
+        RecordCopy.of(whole)
+            .set(Pool::uuid)
+            .to("part")
+            .set(Pool::name)
+            .to("tenant")
+            .set(Pool::traits)
+            .to(traits)
+            .build();
 
     assertThat(
             StorageMetrics.of(
-                JsonRecordMapper.with(host, "pools", List.of(whole, part)), List.of(), NOW))
+                RecordCopy.of(host).set(Inventory::pools).to(List.of(whole, part)).build(),
+                List.of(),
+                NOW))
         .extracting(MetricSample::subject)
         .contains("lumeo-uuid")
         .doesNotContain("part");
@@ -198,15 +210,14 @@ class StorageMetricsTest {
     var host = InventoryFixtures.db1();
     var volumes = new ArrayList<>(host.volumes());
     volumes.add(
-        JsonRecordMapper.with(
-            host.volume("vg0/root-snap").orElseThrow(),
-            Map.of("uuid", "other", "origin", "data-uuid")));
+        RecordCopy.of(host.volume("vg0/root-snap").orElseThrow())
+            .set(Volume::uuid)
+            .to("other")
+            .set(Volume::origin)
+            .to("data-uuid")
+            .build());
 
-    assertThat(
-            StorageMetrics.of(
-                JsonRecordMapper.with(host, "volumes", volumes),
-                List.of(),
-                InventoryFixtures.TAKEN))
+    assertThat(StorageMetrics.of(host.withVolumes(volumes), List.of(), InventoryFixtures.TAKEN))
         .filteredOn(one -> one.metric().equals(Metric.LV_SIZE_BYTES.id()))
         .map(one -> one.labels().get("lv"))
         .doesNotHaveDuplicates()

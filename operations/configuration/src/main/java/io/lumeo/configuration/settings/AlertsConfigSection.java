@@ -6,7 +6,6 @@ import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.alerts.LabelMatcher;
 import io.lumeo.alerts.MetricUnit;
 import io.lumeo.alerts.Silence;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.configuration.syntax.ConfigErrorText;
 import io.lumeo.configuration.syntax.ConfigListType;
@@ -97,8 +96,7 @@ public final class AlertsConfigSection {
     var table = values.get("rules", RuleTable.class);
     var silences = new ArrayList<Silence>();
     for (var silence : values.list("silences", Silence.class)) {
-      silences.add(
-          JsonRecordMapper.with(silence, "id", silence.id() + "-" + (silences.size() + 1)));
+      silences.add(silence.withId(silence.id() + "-" + (silences.size() + 1)));
     }
     return new AlertSettings(
         table.rules(),

@@ -28,4 +28,9 @@ public record AuditSettings(
               "400d",
               "how long audit records stay in the search index; searches for older records"
                   + " read the log files");
+
+  /// Returns a copy with another log file.
+  public AuditSettings withFile(Path file) {
+    return new AuditSettings(file, anchor, rotateAtBytes, indexed);
+  }
 }

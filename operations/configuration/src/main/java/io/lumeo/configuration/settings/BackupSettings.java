@@ -1,6 +1,5 @@
 package io.lumeo.configuration.settings;
 
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.syntax.ConfigParseContext;
 import io.lumeo.configuration.syntax.ConfigScalarTypes;
 import io.lumeo.configuration.syntax.ConfigSection;
@@ -136,7 +135,20 @@ public record BackupSettings(
     return repositories.stream()
         .filter(named -> repository.address().isEmpty() && named.name().equals(name))
         .findFirst()
-        .map(named -> JsonRecordMapper.with(this, "repository", named))
+        .map(named ->
+            new BackupSettings(
+                id,
+                name,
+                named,
+                schedule,
+                retention,
+                maximumAge,
+                lockFor,
+                lockMode,
+                verifySchedule,
+                verifyParts,
+                pruneSchedule,
+                drill))
         .orElse(this);
   }
 

@@ -144,6 +144,31 @@ public record PolicySettings(
         Optional.empty());
   }
 
+  /// Returns a copy with the parts that depend on other sections of the configuration.
+  public PolicySettings withSharedSettings(
+      OverProvisioningSettings overProvisioning, List<BackupSettings> backups) {
+    return new PolicySettings(
+        id,
+        title,
+        enabled,
+        volumes,
+        except,
+        together,
+        timetable,
+        retention,
+        snapshot,
+        minimumFree,
+        overProvisioning,
+        before,
+        after,
+        domain,
+        verification,
+        copies,
+        backups,
+        migration,
+        ping);
+  }
+
   private static RetentionPolicy retentionOf(ConfigValues values) {
     var id = values.get("id", String.class);
     return RetentionConfigSection.of(

@@ -91,4 +91,16 @@ public record RepositorySettings(
           }
         });
   }
+
+  /// Returns a copy with another upload limit.
+  public RepositorySettings withUploadLimit(Optional<Long> uploadLimit) {
+    return new RepositorySettings(
+        name, address, password, accessKeyId, secretAccessKey, region, uploadLimit);
+  }
+
+  /// Returns a copy with another password.
+  public RepositorySettings withPassword(Optional<SecretSource> password) {
+    return new RepositorySettings(
+        name, address, password, accessKeyId, secretAccessKey, region, uploadLimit);
+  }
 }

@@ -14,7 +14,6 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.lumeo.alerts.AlertRule;
 import io.lumeo.alerts.BuiltInAlertRules;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
@@ -27,6 +26,7 @@ import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.HostShell;
+import io.lumeo.testing.RecordCopy;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.EnumSet;
@@ -126,7 +126,9 @@ class HealthCheckerTest {
   @Test
   void remedyDoesNotDependOnPoolName() {
     var host =
-        new SampleHost().poolData(0.75).pool(it -> JsonRecordMapper.with(it, "name", "metadata0"));
+        new SampleHost()
+            .poolData(0.75)
+            .pool(it -> RecordCopy.of(it).set(Pool::name).to("metadata0").build());
     assertThat(host.examine().problems())
         .filteredOn(finding -> finding.code() == ProblemCode.SNAPSHOTS_REFUSED)
         .flatMap(SampleHost::changes)
@@ -239,16 +241,21 @@ class HealthCheckerTest {
             "vg/pool",
             host ->
                 host.pool(it ->
-                    JsonRecordMapper.with(
-                        it, "dataFile", new BackingFile("/p.data", "1", 1L << 40, 3 << 20, 0, 0))),
+                    RecordCopy.of(it)
+                        .set(Pool::dataFile)
+                        .to(new BackingFile("/p.data", "1", 1L << 40, 3 << 20, 0, 0))
+                        .build()),
             "/p.data has only 3 MiB free"),
         row(
             ProblemCode.POOL_IO_ERRORS,
             CRITICAL,
             "vg/pool",
             host ->
-                host.pool(
-                    it -> JsonRecordMapper.with(it, "ioErrors", new Pool.IoErrors(2, 1, 0, "EIO"))),
+                host.pool(it ->
+                    RecordCopy.of(it)
+                        .set(Pool::ioErrors)
+                        .to(new Pool.IoErrors(2, 1, 0, "EIO"))
+                        .build()),
             "2 read, 1 write and 0 flush errors"),
         row(
             ProblemCode.POOL_METADATA_FULL,

@@ -5,13 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.alerts.DisplayedHealthStatus;
 import io.lumeo.alerts.HealthOverview;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.FileSystemInfo.MountState;
 import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.ProblemCollector;
 import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.testing.InMemoryStorageSystem;
+import io.lumeo.testing.RecordCopy;
 import java.time.InstantSource;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,7 +43,10 @@ class MountHealthTest {
             state,
             headline.contains("no answer") ? "no answer" : null);
     var volume =
-        JsonRecordMapper.with(system.contents().volume(uuid).orElseThrow(), "fileSystem", mount);
+        RecordCopy.of(system.contents().volume(uuid).orElseThrow())
+            .set(Volume::fileSystem)
+            .to(mount)
+            .build();
     var inventory = system.contents().withVolume(volume);
     var rules = BuiltInAlertRules.defaults();
 

@@ -4,7 +4,6 @@ import io.lumeo.agent.backup.LastBackupRecorder;
 import io.lumeo.agent.backup.RepositorySession;
 import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.agent.change.ChangeService;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.copies.backup.BackupListing;
 import io.lumeo.copies.backup.ClusterBackupPath;
@@ -196,7 +195,7 @@ public record BackupService(ServiceContext context) {
       throws StorageSystemException, IOException {
     var path = ClusterBackupPath.parse(options.repository());
     var repository = path.map(ClusterBackupPath::repository).orElse(options.repository());
-    try (var session = JsonRecordMapper.with(options, "repository", repository).open(context, "");
+    try (var session = options.withRepository(repository).open(context, "");
         var progress = context.progress(ProgressActivity.TRANSFER)) {
       var listing = session.list();
       var chosen = new HashSet<>(find(session, listing, names).keySet());

@@ -1,6 +1,5 @@
 package io.lumeo.service.backup;
 
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.settings.BackupSettings;
@@ -135,9 +134,7 @@ record RecoveryGroups(
           var policy = String.valueOf(backup.policy());
           var histories = members.getOrDefault(policy, Set.of());
           return histories.contains(backup.history())
-              ? JsonRecordMapper.with(
-                  backup,
-                  "group",
+              ? backup.withGroup(
                   new BackupGroup(backup.host(), policy, backup.takenAt(), histories.size()))
               : backup;
         })

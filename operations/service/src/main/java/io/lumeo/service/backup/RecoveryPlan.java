@@ -1,7 +1,6 @@
 package io.lumeo.service.backup;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.backup.RecoveryManifest;
 import io.lumeo.copies.backup.SharingPlanner;
@@ -100,8 +99,7 @@ record RecoveryPlan(
                 .or(() -> selection.propertiesOf(backup));
       }
       if (options.volumesOnly()) {
-        properties =
-            properties.map(all -> JsonRecordMapper.with(all.withoutGrants(), "mounts", List.of()));
+        properties = properties.map(all -> all.withoutGrants().withMounts(List.of()));
       }
       boolean replaces = !options.volumesOnly() && !histories.contains(backup.history());
       var line = ancestors.apply(backup);

@@ -3,7 +3,6 @@ package io.lumeo.service.backup;
 import io.lumeo.agent.backup.RepositorySession;
 import io.lumeo.alerts.channel.Secret;
 import io.lumeo.alerts.channel.SecretSource;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.RepositorySettings;
@@ -77,7 +76,7 @@ public record RepositoryOptions(
       settings = withPassword(settings, password(context.secrets()::variable));
     }
     if (uploadLimit != null) {
-      settings = JsonRecordMapper.with(settings, "uploadLimit", Optional.of(uploadLimit));
+      settings = settings.withUploadLimit(Optional.of(uploadLimit));
     }
     var session =
         new RepositorySession(
@@ -91,8 +90,12 @@ public record RepositoryOptions(
   }
 
   static RepositorySettings withPassword(RepositorySettings settings, String password) {
-    return JsonRecordMapper.with(
-        settings, "password", Optional.of(new SecretSource.Written(Secret.of(password))));
+    return settings.withPassword(Optional.of(new SecretSource.Written(Secret.of(password))));
+  }
+
+  RepositoryOptions withRepository(String repository) {
+    return new RepositoryOptions(
+        repository, passwordFile, passwordCommand, uploadLimit, includeDeleted, allowsAddress);
   }
 
   private RepositorySettings resolve(List<RepositorySettings> configured)

@@ -5,7 +5,6 @@ import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.block.IoLimits;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.backup.BackupImage;
 import io.lumeo.copies.backup.RecoveryManifest;
@@ -29,7 +28,6 @@ import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -37,6 +35,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// Restores backups from one repository into one pool.
@@ -160,7 +159,7 @@ record VolumeRestore(
     var system = there.host().system();
     var name = clone.name();
     var change = clone;
-    var wanted = new LinkedHashMap<String, Object>();
+    var wanted = new ArrayList<UnaryOperator<Change.CreateClone>>();
     if (properties.isPresent()) {
       var tags = new TreeSet<>(change.tags());
       tags.addAll(properties.get().plainTags());
@@ -172,16 +171,17 @@ record VolumeRestore(
             "the I/O limits of %s were not restored: this pool cannot enforce them"
                 .formatted(name));
       }
-      wanted.put("tags", tags);
+      wanted.add(it -> it.withTags(tags));
       if (access.ioLimits().isLimited() || !access.grants().isEmpty()) {
-        wanted.put("access", access);
+        var supported = access;
+        wanted.add(it -> it.withAccess(supported));
       }
       Optional.ofNullable(properties.get().quotaBytes())
-          .ifPresent(bytes -> wanted.put("quotaBytes", bytes));
+          .ifPresent(bytes -> wanted.add(it -> it.withQuotaBytes(bytes)));
     }
-    for (var property : wanted.entrySet()) {
+    for (var property : wanted) {
       try {
-        var extended = JsonRecordMapper.with(change, property.getKey(), property.getValue());
+        var extended = property.apply(change);
         var _ = system.plan(extended);
         change = extended;
       } catch (Refused | StorageSystemException.Unsupported refusal) {

@@ -2,7 +2,6 @@ package io.lumeo.service.change;
 
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.VolumeSelection;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.PolicyEditor;
 import io.lumeo.configuration.settings.PolicySettings;
@@ -39,7 +38,7 @@ record PolicyImpactAnalyzer(String host, Optional<Configuration> configuration) 
   }
 
   List<Deselection> deselections(Volume volume, String newName, Inventory before) {
-    var renamed = JsonRecordMapper.with(volume, "name", newName);
+    var renamed = volume.withName(newName);
     var after = before.withVolume(renamed);
     return policies()
         .filter(policy -> policy.losesByRename(host, before, volume, newName))

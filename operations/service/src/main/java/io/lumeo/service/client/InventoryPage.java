@@ -1,6 +1,5 @@
 package io.lumeo.service.client;
 
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
@@ -110,7 +109,7 @@ public record InventoryPage(Inventory system, List<Volume> templates, List<Inven
       int template = templates.computeIfAbsent(BLANK.toVolume(volume), _ -> templates.size());
       rows.add(InventoryRow.of(volume, template));
     }
-    var system = JsonRecordMapper.with(all, "volumes", List.of());
+    var system = all.withVolumes(List.of());
     return new InventoryPage(system, List.copyOf(templates.keySet()), rows);
   }
 

@@ -4,7 +4,6 @@ import static io.lumeo.service.client.PoolServerClient.SYSTEM;
 import static io.lumeo.service.client.PoolServerClient.encode;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.pools.NbdExportView;
 import io.lumeo.pools.PoolHandle;
@@ -262,7 +261,7 @@ record RemotePoolStorageSystem(
   }
 
   private Plan withSystemName(Plan plan) {
-    return JsonRecordMapper.with(plan, "system", name);
+    return plan.withSystem(name);
   }
 
   @Override

@@ -5,7 +5,6 @@ import io.lumeo.alerts.LabelMatcher;
 import io.lumeo.alerts.Silence;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.ConfigurationReader;
@@ -223,8 +222,8 @@ public record SilenceService(ServiceContext context) {
   /// A configured silence is numbered by its position. This ID is stable, so that an interrupted
   /// move can be repeated.
   private static Silence withContentId(Silence silence) {
-    var content = Json.write(JsonRecordMapper.with(silence, "id", ""));
-    return JsonRecordMapper.with(silence, "id", UUID.nameUUIDFromBytes(content).toString());
+    var content = Json.write(silence.withId(""));
+    return silence.withId(UUID.nameUUIDFromBytes(content).toString());
   }
 
   private static List<String> targets(List<Silence> silences) {

@@ -287,7 +287,7 @@ public record PolicyService(ServiceContext context) {
         throw new StorageException.InvalidArgument(String.valueOf(e.getMessage()));
       }
     }
-    var change = JsonRecordMapper.with(settings, "volumes", selectors);
+    var change = settings.withVolumes(selectors);
     return new ResolvedVolumes(
         store, change, systems.values().stream().map(VolumeNameResolver::inventory).toList());
   }

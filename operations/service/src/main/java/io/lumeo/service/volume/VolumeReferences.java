@@ -2,7 +2,6 @@ package io.lumeo.service.volume;
 
 import io.lumeo.agent.backup.RecoveryManifestBuilder;
 import io.lumeo.block.StorageException;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.filesystem.FstabFile;
@@ -112,9 +111,7 @@ record VolumeReferences(
                         was.id().equals(policy.id()) && !was.volumes().equals(policy.volumes())))
             .map(PolicySettings::id)
             .toList();
-    return JsonRecordMapper.with(
-        result,
-        "deselections",
+    return result.withDeselections(
         result.deselections().stream().filter(lost -> !followed.contains(lost.policy())).toList());
   }
 }

@@ -11,12 +11,11 @@ import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.testing.RecordCopy;
 import io.lumeo.testing.SampleDataPool;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
@@ -24,22 +23,21 @@ class InventoryPageTest {
   private static final Inventory ALL = SampleDataPool.inventory();
 
   private static Volume numbered(int number) {
-    return JsonRecordMapper.with(
-        ALL.volumes().getFirst(),
-        Map.of(
-            "uuid",
-            "uuid-" + number,
-            "name",
-            "name-" + number,
-            "origin",
-            "origin-" + number,
-            "createdAt",
-            Instant.ofEpochSecond(number),
-            "data",
-            new SpaceUsage(100, number),
-            "tags",
-            new TreeSet<>(List.of("tag-" + number)),
-            "attributes",
+    return RecordCopy.of(ALL.volumes().getFirst())
+        .set(Volume::uuid)
+        .to("uuid-" + number)
+        .set(Volume::name)
+        .to("name-" + number)
+        .set(Volume::origin)
+        .to("origin-" + number)
+        .set(Volume::createdAt)
+        .to(Instant.ofEpochSecond(number))
+        .set(Volume::data)
+        .to(new SpaceUsage(100, number))
+        .set(Volume::tags)
+        .to(new TreeSet<>(List.of("tag-" + number)))
+        .set(Volume::attributes)
+        .to(
             new Volume.Attributes(
                 "nbd://host/" + number,
                 1L,
@@ -49,7 +47,8 @@ class InventoryPageTest {
                 (long) number,
                 null,
                 List.of(new VolumeDamage(new VolumeRange(0, 512), "1")),
-                List.of(VolumeHolder.node("1", "gateway")))));
+                List.of(VolumeHolder.node("1", "gateway"))))
+        .build();
   }
 
   @Test
@@ -58,7 +57,7 @@ class InventoryPageTest {
     volumes.addAll(
         List.of(
             numbered(1),
-            JsonRecordMapper.with(numbered(2), Collections.singletonMap("data", null)),
+            RecordCopy.of(numbered(2)).set(Volume::data).to(null).build(),
             numbered(3)));
 
     var sent = Json.read(Json.write(JsonRecordMapper.toTree(InventoryPage.of(ALL, volumes))));
@@ -71,7 +70,7 @@ class InventoryPageTest {
 
   @Test
   void volumesThatAreAlikeShareATemplate() {
-    var open = JsonRecordMapper.with(numbered(3), "open", !numbered(3).open());
+    var open = RecordCopy.of(numbered(3)).set(Volume::open).to(!numbered(3).open()).build();
 
     assertThat(InventoryPage.of(ALL, List.of(numbered(1), open, numbered(2))).rows())
         .extracting(InventoryPage.InventoryRow::template)
@@ -85,8 +84,8 @@ class InventoryPageTest {
 
     for (var bad :
         List.of(
-            JsonRecordMapper.with(row, "template", 1),
-            JsonRecordMapper.with(row, "usedBytes", 101L))) {
+            RecordCopy.of(row).set(InventoryPage.InventoryRow::template).to(1).build(),
+            RecordCopy.of(row).set(InventoryPage.InventoryRow::usedBytes).to(101L).build())) {
       assertThatThrownBy(() -> new InventoryPage(ALL, page.templates(), List.of(bad)))
           .hasMessageContaining("does not match its template");
     }

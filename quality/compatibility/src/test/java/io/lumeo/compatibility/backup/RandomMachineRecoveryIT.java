@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.common.Sha256;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.pools.PoolStorageSystem;
@@ -287,9 +286,7 @@ class RandomMachineRecoveryIT {
                 InstantSource.system(),
                 new Random(0))
             .inventory();
-    return JsonRecordMapper.with(
-        all,
-        "volumes",
+    return all.withVolumes(
         all.volumes().stream()
             .filter(volume -> !volume.isSnapshot())
             .map(volume ->

@@ -12,6 +12,7 @@ import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.compatibility.DeviceContents;
 import io.lumeo.testing.Nightly;
+import io.lumeo.testing.RecordCopy;
 import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.IOException;
@@ -161,7 +162,9 @@ class DamagedNodesIT {
       Files.move(node.certificates(), Files.createTempDirectory(directory, "old").resolve("files"));
       var token =
           cluster.lumeo("cluster token " + JsonRecordMapper.enumName(node.peer().role())).strip();
-      cluster.nodes().start(JsonRecordMapper.with(node, "joinToken", token));
+      cluster
+          .nodes()
+          .start(RecordCopy.of(node).set(NodeConfiguration::joinToken).to(token).build());
     }
     if (file.startsWith(raft)) {
       boolean hasState = !file.endsWith("in_use.lock") && !file.endsWith("vote.spare");

@@ -11,7 +11,6 @@ import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.compatibility.OperationsSuite;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.storage.StorageSystem;
@@ -180,11 +179,9 @@ class OperationsOnClusterIT extends OperationsSuite {
       var node = cluster.layout().node("datanode-1");
       var role = (NodeConfiguration.DatanodeConfig) node.role();
       var disk = role.disks().getFirst();
-      var larger = JsonRecordMapper.with(disk, "capacityBytes", disk.capacityBytes() + bytes);
+      var larger = disk.withCapacityBytes(disk.capacityBytes() + bytes);
       cluster.stop(node.id());
-      cluster.start(
-          JsonRecordMapper.with(
-              node, "role", JsonRecordMapper.with(role, "disks", List.of(larger))));
+      cluster.start(node.withRole(role.withDisks(List.of(larger))));
       await().until(() -> ClusterAdmin.of(system).status().health() == HealthStatus.State.OK);
     }
 

@@ -3,6 +3,7 @@ package io.lumeo.compatibility.cluster;
 import static java.util.Objects.requireNonNull;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -10,8 +11,8 @@ import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.RpcHandler;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.testing.Nightly;
+import io.lumeo.testing.RecordCopy;
 import io.lumeo.testing.SpaceAccountingExample;
 import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.Closeable;
@@ -62,8 +63,10 @@ class SpaceOfARealClusterIT {
       var nodes = cluster.nodes();
       nodes.stop("master-1");
       nodes.start(
-          JsonRecordMapper.with(
-              nodes.layout().node("master-1"), "timings", SpaceAccountingExample.TIMINGS));
+          RecordCopy.of(nodes.layout().node("master-1"))
+              .set(NodeConfiguration::timings)
+              .to(SpaceAccountingExample.TIMINGS)
+              .build());
       nodes.awaitReady();
     }
 

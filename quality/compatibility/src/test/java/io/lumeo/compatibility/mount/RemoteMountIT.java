@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.node.NodeConfiguration;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.compatibility.EncryptedVolumeScenario;
 import io.lumeo.nbd.server.NbdServer;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
+import io.lumeo.testing.RecordCopy;
 import io.lumeo.testing.rig.Launcher;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -258,12 +258,12 @@ class RemoteMountIT {
       throws IOException {
     var node = cluster.layout().node(name);
     var role =
-        JsonRecordMapper.with(
-            (NodeConfiguration.GatewayConfig) node.role(),
-            "nbdAddress",
-            new InetSocketAddress(host, NbdServer.DEFAULT_PORT));
+        RecordCopy.of((NodeConfiguration.GatewayConfig) node.role())
+            .set(NodeConfiguration.GatewayConfig::nbdAddress)
+            .to(new InetSocketAddress(host, NbdServer.DEFAULT_PORT))
+            .build();
     cluster.stop(name);
-    cluster.start(JsonRecordMapper.with(node, "role", role));
+    cluster.start(node.withRole(role));
     cluster.awaitReady();
   }
 

@@ -121,17 +121,25 @@ public final class BackupCatalog {
     private Contents fork() {
       inherited.addAll(owned.keySet());
       owned.clear();
-      return JsonRecordMapper.with(
-          this,
-          Map.of(
-              "writer",
-              randomId(),
-              "adoption",
-              JsonRecordMapper.with(pending(), "isCopy", !inherited.isEmpty())));
+      return copy(fingerprint, randomId(), pending().withIsCopy(!inherited.isEmpty()));
     }
 
     private void follow(BackupVersion backup) {
       backup.counters().forEach((other, count) -> counters.merge(other, count, Math::max));
+    }
+
+    private Contents copy(
+        @Nullable StateFingerprint fingerprint, String writer, @Nullable PendingAdoption adoption) {
+      return new Contents(
+          fingerprint,
+          writer,
+          counters,
+          owned,
+          inherited,
+          destinations,
+          verifications,
+          lastBackups,
+          adoption);
     }
   }
 
@@ -256,7 +264,7 @@ public final class BackupCatalog {
     update(contents -> {
       backups.forEach(contents::follow);
       backups.forEach(backup -> contents.inherited.add(backup.nonce()));
-      return JsonRecordMapper.with(contents, "writer", randomId());
+      return contents.copy(contents.fingerprint, randomId(), contents.adoption);
     });
   }
 
@@ -275,8 +283,8 @@ public final class BackupCatalog {
   ///
   /// @throws StorageSystemException if the catalog cannot be saved
   public void updatePending(UnaryOperator<PendingAdoption> change) throws StorageSystemException {
-    update(
-        contents -> JsonRecordMapper.with(contents, "adoption", change.apply(contents.pending())));
+    update(contents ->
+        contents.copy(contents.fingerprint, contents.writer, change.apply(contents.pending())));
   }
 
   /// Drops the records of deleted backups.
@@ -298,7 +306,7 @@ public final class BackupCatalog {
   /// @throws StorageSystemException if the catalog cannot be read
   public void edit(Consumer<Contents> change) throws StorageSystemException {
     var before = read();
-    var after = JsonRecordMapper.with(before, Map.of());
+    var after = before.copy(before.fingerprint, before.writer, before.adoption);
     change.accept(after);
     if (!after.equals(before)) {
       updateOrWarn(contents -> {
@@ -319,9 +327,8 @@ public final class BackupCatalog {
 
   private Contents update(UnaryOperator<Contents> change) throws StorageSystemException {
     try (var _ = new PoolLockManager(directory).acquire("backup-catalog", "the backup catalog")) {
-      var contents =
-          JsonRecordMapper.with(
-              change.apply(read()), "fingerprint", StateFingerprint.of(directory));
+      var changed = change.apply(read());
+      var contents = changed.copy(StateFingerprint.of(directory), changed.writer, changed.adoption);
       StateFileWriter.writePrivate(directory.resolve(FILE), Json.write(contents));
       return contents;
     } catch (IOException e) {

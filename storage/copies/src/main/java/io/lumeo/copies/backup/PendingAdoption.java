@@ -54,4 +54,8 @@ public record PendingAdoption(boolean isCopy, List<String> policies, List<String
           "the volume was recovered as a rehearsal, so it does not change the backups of its original; if that is gone, repeat the recovery with --adopt");
     }
   }
+
+  PendingAdoption withIsCopy(boolean isCopy) {
+    return new PendingAdoption(isCopy, policies, histories);
+  }
 }

@@ -79,6 +79,11 @@ public record RecoveryManifest(
           mounts,
           ancestors);
     }
+
+    /// Returns a copy with other mounts.
+    public VolumeProperties withMounts(List<PersistentMount> mounts) {
+      return new VolumeProperties(history, name, tags, quotaBytes, options, mounts, ancestors);
+    }
   }
 
   /// The properties of the system as a whole.

@@ -66,6 +66,11 @@ public final class SnapshotUploader {
         String name, @Nullable String policy, @Nullable ObjectLockRequest retention) {
       this(name, policy, retention, null, null);
     }
+
+    /// Returns a copy with another provenance.
+    public UploadOptions withProvenance(@Nullable Provenance provenance) {
+      return new UploadOptions(name, policy, retention, provenance, group);
+    }
   }
 
   /// The installation behind a backup.

@@ -149,4 +149,25 @@ public record VolumeBackup(
     var safe = name.replaceAll("^-|^$|[^\\w+.-]", "_");
     return safe.substring(0, Math.min(safe.length(), MAX_NAME_LENGTH));
   }
+
+  /// Returns a copy with another consistency group.
+  public VolumeBackup withGroup(@Nullable BackupGroup group) {
+    return new VolumeBackup(
+        id,
+        host,
+        volume,
+        snapshot,
+        volumeUuid,
+        snapshotUuid,
+        takenAt,
+        sizeBytes,
+        dataBytes,
+        policy,
+        tree,
+        history,
+        sequence,
+        version,
+        group,
+        salvaged);
+  }
 }

@@ -10,13 +10,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.Sha256;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.copies.restic.ResticId;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.NotFound;
 import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.Change;
+import io.lumeo.testing.RecordCopy;
 import io.lumeo.testing.SeededTest;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -162,7 +162,7 @@ class VolumeBackupTest {
     var both =
         new BackupListing(
             "it",
-            List.of(tuesday, JsonRecordMapper.with(tuesday, "history", "other")),
+            List.of(tuesday, RecordCopy.of(tuesday).set(VolumeBackup::history).to("other").build()),
             List.of(),
             Map.of(),
             listing.listedAt());
@@ -279,9 +279,13 @@ class VolumeBackupTest {
     var monday = it.backUp(it.snapshot("monday")).backup();
     var tuesday = it.backUp(it.snapshot("tuesday")).backup();
     var misdated =
-        JsonRecordMapper.with(
-            monday, Map.of("sequence", 1L, "takenAt", monday.takenAt().plus(Duration.ofDays(365))));
-    var newer = JsonRecordMapper.with(tuesday, "sequence", 2L);
+        RecordCopy.of(monday)
+            .set(VolumeBackup::sequence)
+            .to(1L)
+            .set(VolumeBackup::takenAt)
+            .to(monday.takenAt().plus(Duration.ofDays(365)))
+            .build();
+    var newer = RecordCopy.of(tuesday).set(VolumeBackup::sequence).to(2L).build();
 
     assertThat(
             new BackupListing("it", List.of(newer, misdated), List.of(), Map.of(), newer.takenAt())

@@ -106,7 +106,12 @@ public sealed interface Change {
       boolean active,
       boolean readOnly,
       SortedSet<String> tags)
-      implements Change {}
+      implements Change {
+    /// Returns a copy with other tags.
+    public CreateSnapshot withTags(SortedSet<String> tags) {
+      return new CreateSnapshot(volume, name, store, active, readOnly, tags);
+    }
+  }
 
   /// Creates several snapshots atomically. Most systems require them to be in one pool.
   record CreateSnapshots(List<CreateSnapshot> snapshots) implements Change {
@@ -171,6 +176,21 @@ public sealed interface Change {
     /// A clone with the quota of its source.
     public CreateClone(String source, String name, boolean active, SortedSet<String> tags) {
       this(source, name, active, tags, null);
+    }
+
+    /// Returns a copy with other tags.
+    public CreateClone withTags(SortedSet<String> tags) {
+      return new CreateClone(source, name, active, tags, quotaBytes, options, uuid, access);
+    }
+
+    /// Returns a copy with other grants and I/O limits.
+    public CreateClone withAccess(@Nullable VolumeAccessSettings access) {
+      return new CreateClone(source, name, active, tags, quotaBytes, options, uuid, access);
+    }
+
+    /// Returns a copy with another quota.
+    public CreateClone withQuotaBytes(@Nullable Long quotaBytes) {
+      return new CreateClone(source, name, active, tags, quotaBytes, options, uuid, access);
     }
   }
 

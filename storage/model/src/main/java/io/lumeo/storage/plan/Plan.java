@@ -1,6 +1,5 @@
 package io.lumeo.storage.plan;
 
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.NotFound;
@@ -51,8 +50,17 @@ public record Plan(
 
   /// A copy with an additional warning.
   public Plan withWarning(String warning) {
-    return JsonRecordMapper.with(
-        this, "warnings", Stream.concat(warnings.stream(), Stream.of(warning)).toList());
+    return new Plan(
+        id,
+        system,
+        change,
+        pool,
+        sequence,
+        preconditions,
+        steps,
+        expected,
+        notes,
+        Stream.concat(warnings.stream(), Stream.of(warning)).toList());
   }
 
   /// True if there is nothing to do.
@@ -79,5 +87,23 @@ public record Plan(
       throw new StorageSystemException.StalePlan(
           "the pool has changed, so the plan is out of date; plan again");
     }
+  }
+
+  /// Returns a copy with the same steps for another change.
+  public Plan withChange(Change change) {
+    return new Plan(
+        id, system, change, pool, sequence, preconditions, steps, expected, notes, warnings);
+  }
+
+  /// Returns a copy with other expected results and notes.
+  public Plan withExpectedAndNotes(List<String> expected, List<String> notes) {
+    return new Plan(
+        id, system, change, pool, sequence, preconditions, steps, expected, notes, warnings);
+  }
+
+  /// Returns a copy with another storage system name.
+  public Plan withSystem(String system) {
+    return new Plan(
+        id, system, change, pool, sequence, preconditions, steps, expected, notes, warnings);
   }
 }

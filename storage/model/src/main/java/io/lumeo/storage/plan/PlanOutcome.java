@@ -67,4 +67,9 @@ public record PlanOutcome(
     /// Started, could not be finished, and was rolled back.
     UNDONE
   }
+
+  /// Returns a copy with other effects.
+  public PlanOutcome withEffects(List<String> effects) {
+    return new PlanOutcome(plan, result, volumes, effects, pending, backup, difference);
+  }
 }

@@ -1,10 +1,8 @@
 package io.lumeo.storage.plan;
 
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Inventory;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// The JSON form of a plan.
@@ -51,8 +49,40 @@ public record PlanView(
 
   /// A copy that shows the plan as fully applied.
   public PlanView appliedAt(Instant begun) {
-    return JsonRecordMapper.with(
-        this, Map.of("dryRun", false, "begunAt", begun, "stepsDone", steps.size()));
+    return new PlanView(
+        id,
+        host,
+        change,
+        pool,
+        sequence,
+        false,
+        begun,
+        steps.size(),
+        preconditions,
+        steps,
+        expected,
+        notes,
+        warnings,
+        loss);
+  }
+
+  /// Returns a copy with other notes.
+  public PlanView withNotes(List<String> notes) {
+    return new PlanView(
+        id,
+        host,
+        change,
+        pool,
+        sequence,
+        dryRun,
+        begunAt,
+        stepsDone,
+        preconditions,
+        steps,
+        expected,
+        notes,
+        warnings,
+        loss);
   }
 
   private static PlanView of(

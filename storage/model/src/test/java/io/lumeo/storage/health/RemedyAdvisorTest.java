@@ -3,7 +3,6 @@ package io.lumeo.storage.health;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
@@ -117,7 +116,7 @@ public class RemedyAdvisorTest {
   @Test
   void doesNotSuggestPurgingEmptyVolumes() {
     var trashed = thin("a", null, 1).withTags(new TreeSet<>(Set.of(VolumeTags.trash("a"))));
-    var empty = JsonRecordMapper.with(trashed, "data", new SpaceUsage(500 * MIB, 0));
+    var empty = trashed.withUsage(new SpaceUsage(500 * MIB, 0), HealthStatus.ok());
     var inventory =
         new Inventory(
             "here", Instant.EPOCH, List.of(GROUP, THIN), List.of(empty), List.of(), List.of());
@@ -128,7 +127,7 @@ public class RemedyAdvisorTest {
 
   @Test
   void suggestsMeasuringPossiblySharedVolumes() {
-    var clone = JsonRecordMapper.with(trashed("clone", null), "origin", "web");
+    var clone = trashedClone();
     var orphan =
         thin("orphan", null, 1)
             .withTags(new TreeSet<>(Set.of(VolumeTags.trash("orphan"), VolumeTags.CLONE)));
@@ -141,14 +140,13 @@ public class RemedyAdvisorTest {
           .endsWith("measure-trash --system db1 # read-only")
           .noneMatch(line -> line.contains("purge-from-trash"));
     }
-    var small =
-        JsonRecordMapper.with(trashed("small", null), "data", new SpaceUsage(500 * MIB, MIB));
+    var small = trashed("small", null).withUsage(new SpaceUsage(500 * MIB, MIB), HealthStatus.ok());
     assertThat(adviceOn(clone, small)).endsWith("purge-from-trash db1:vg/small");
   }
 
   @Test
   void aCountDecidesWhetherACloneIsPurgedForSpace() {
-    var clone = JsonRecordMapper.with(trashed("clone", null), "origin", "web");
+    var clone = trashedClone();
 
     assertThat(adviceOn(holdingAlone(clone, MIB))).endsWith("purge-from-trash db1:vg/clone");
     assertThat(adviceOn(holdingAlone(clone, 0)))
@@ -161,9 +159,14 @@ public class RemedyAdvisorTest {
     return thin(name, origin, 1).withTags(new TreeSet<>(Set.of(VolumeTags.trash(name))));
   }
 
+  private static Volume trashedClone() {
+    return thin("clone", Volume.Kind.THIN, "web", 1)
+        .withTags(new TreeSet<>(Set.of(VolumeTags.trash("clone"))));
+  }
+
   private static Volume holdingAlone(Volume volume, long bytes) {
-    return JsonRecordMapper.with(
-        volume, "attributes", new Volume.Attributes(null, null, null, bytes));
+    return volume.withIdentity(
+        volume.uuid(), volume.name(), new Volume.Attributes(null, null, null, bytes));
   }
 
   private static List<String> adviceOn(Volume... volumes) {
@@ -192,11 +195,16 @@ public class RemedyAdvisorTest {
   }
 
   private static Volume thin(String name, @Nullable String origin, int second) {
+    return thin(
+        name, origin == null ? Volume.Kind.THIN : Volume.Kind.THIN_SNAPSHOT, origin, second);
+  }
+
+  private static Volume thin(String name, Volume.Kind kind, @Nullable String origin, int second) {
     return new Volume(
         name,
         name,
         "thin",
-        origin == null ? Volume.Kind.THIN : Volume.Kind.THIN_SNAPSHOT,
+        kind,
         500 * MIB,
         null,
         new SpaceUsage(500 * MIB, 400 * MIB),
@@ -206,7 +214,7 @@ public class RemedyAdvisorTest {
         true,
         false,
         false,
-        origin == null
+        kind == Volume.Kind.THIN
             ? new FileSystemInfo("ext4", null, "/srv", new SpaceUsage(500 * MIB, MIB))
             : null,
         HealthStatus.ok(),

@@ -3,7 +3,6 @@ package io.lumeo.storage.naming;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.InventoryTest;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
@@ -77,8 +76,10 @@ class SnapshotSelectorTest {
   }
 
   private static Volume numbered(Volume snapshot, long sequence) {
-    return JsonRecordMapper.with(
-        snapshot, "attributes", new Volume.Attributes(null, null, null, null, null, sequence));
+    return snapshot.withIdentity(
+        snapshot.uuid(),
+        snapshot.name(),
+        new Volume.Attributes(null, null, null, null, null, sequence));
   }
 
   @Test

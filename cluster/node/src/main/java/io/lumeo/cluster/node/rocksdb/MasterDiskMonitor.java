@@ -10,7 +10,6 @@ import io.lumeo.cluster.protocol.RpcTransport;
 import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.MasterHealth;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.Severity;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -164,6 +163,6 @@ public final class MasterDiskMonitor {
     int position =
         (int) problems.stream().takeWhile(it -> it.severity() == Severity.CRITICAL).count();
     problems.addAll(position, added);
-    return JsonRecordMapper.with(status, "problems", List.copyOf(problems));
+    return status.withProblems(List.copyOf(problems));
   }
 }

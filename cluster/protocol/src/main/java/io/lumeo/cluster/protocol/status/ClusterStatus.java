@@ -5,7 +5,6 @@ import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.SoftwareVersion;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Severity;
@@ -54,6 +53,28 @@ public record ClusterStatus(
     return problems.stream().filter(this::isInformational).toList();
   }
 
+  /// Returns a copy with other node versions and problems.
+  public ClusterStatus withVersionsAndProblems(List<NodeVersion> versions, List<Problem> problems) {
+    return new ClusterStatus(
+        uuid,
+        stale,
+        geometry,
+        timings,
+        masters,
+        datanodes,
+        gateways,
+        space,
+        healing,
+        problems,
+        versions,
+        datanodeStats);
+  }
+
+  /// Returns a copy with other problems.
+  public ClusterStatus withProblems(List<Problem> problems) {
+    return withVersionsAndProblems(versions, problems);
+  }
+
   private boolean isInformational(Problem problem) {
     return problem.severity() == Severity.INFO
         || ((problem.code() == ProblemCode.REPAIR_BLOCKED
@@ -86,7 +107,7 @@ public record ClusterStatus(
   public ClusterStatus withAddedProblems(List<Problem> added) {
     var all = new ArrayList<>(problems);
     added.forEach(it -> all.add(it.severity() == Severity.CRITICAL ? 0 : all.size(), it));
-    return added.isEmpty() ? this : JsonRecordMapper.with(this, "problems", List.copyOf(all));
+    return added.isEmpty() ? this : withProblems(List.copyOf(all));
   }
 
   /// The first of the [#problems] with this code.
