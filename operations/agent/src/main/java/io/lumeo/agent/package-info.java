@@ -1,4 +1,6 @@
 /// The agent: a daemon that executes policy decisions, records them, and feeds monitoring.
+///
+/// Start with [Agent].
 @NullMarked
 package io.lumeo.agent;
 

@@ -27,6 +27,16 @@ class JavadocTest {
         .isEmpty();
   }
 
+  @Test
+  void everyPackageStartsWithASummary() {
+    assertThat(
+            ProductionCode.sourceFiles().stream()
+                .map(file -> file.resolveSibling("package-info.java"))
+                .distinct())
+        .isNotEmpty()
+        .allSatisfy(file -> assertThat(file).content().containsPattern("\\A/// [^\\s@]"));
+  }
+
   /// A method may document the subclasses that it really throws instead of the declared type. An
   /// overriding method inherits its documentation.
   @Test

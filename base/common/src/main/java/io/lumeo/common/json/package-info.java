@@ -1,2 +1,4 @@
 /// JSON, and its mapping to records.
+///
+/// Start with [Json] and [JsonRecordMapper].
 package io.lumeo.common.json;

@@ -1,2 +1,4 @@
 /// The NBD client.
+///
+/// Start with [NbdClient].
 package io.lumeo.nbd.client;

@@ -1,2 +1,4 @@
 /// Migrations of volumes between systems.
+///
+/// Start with [VolumeMigrator].
 package io.lumeo.agent.migration;

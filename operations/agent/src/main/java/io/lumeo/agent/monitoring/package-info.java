@@ -1,4 +1,6 @@
 /// The agent's monitoring: metrics, forecasts, alerts, reports and the Prometheus endpoint.
+///
+/// Start with [AgentMonitoring].
 @NullMarked
 package io.lumeo.agent.monitoring;
 

@@ -1,2 +1,4 @@
-/// The surroundings of a process, and the options that select its storage system.
+/// The environment of a process, and the options that select its storage system.
+///
+/// Start with [ProcessEnvironment].
 package io.lumeo.service.environment;

@@ -1,2 +1,4 @@
 /// Health checks and the remedies that they suggest.
+///
+/// Start with [RemedyAdvisor].
 package io.lumeo.storage.health;

@@ -1,2 +1,4 @@
 /// Binary codecs for log entries and snapshots.
+///
+/// Start with [MasterStateSnapshotCodec].
 package io.lumeo.cluster.metadata.codec;

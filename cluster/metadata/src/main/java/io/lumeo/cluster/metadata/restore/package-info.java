@@ -1,2 +1,4 @@
 /// Backups, and the reconciliation of a restored state with the datanodes.
+///
+/// Start with [BackupRestoreState].
 package io.lumeo.cluster.metadata.restore;

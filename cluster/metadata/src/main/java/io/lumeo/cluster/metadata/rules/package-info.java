@@ -1,2 +1,4 @@
 /// Command handlers for volumes, leases, generations and nodes.
+///
+/// Start with [ClusterMetadataCommandDispatcher].
 package io.lumeo.cluster.metadata.rules;

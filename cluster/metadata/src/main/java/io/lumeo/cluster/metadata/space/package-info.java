@@ -1,2 +1,4 @@
 /// Space accounting.
+///
+/// Start with [ExtentAccounting].
 package io.lumeo.cluster.metadata.space;

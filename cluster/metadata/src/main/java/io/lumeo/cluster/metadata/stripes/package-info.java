@@ -1,2 +1,4 @@
 /// Erasure-coded stripes.
+///
+/// Start with [StripeCommandHandler].
 package io.lumeo.cluster.metadata.stripes;

@@ -1,2 +1,4 @@
 /// The mutable rows and indexes of the state.
+///
+/// Start with [ClusterMetadataTables].
 package io.lumeo.cluster.metadata.tables;

@@ -1,2 +1,4 @@
 /// Protocol types for files.
+///
+/// Start with [FileVersion] and [ClusterFileChange].
 package io.lumeo.cluster.protocol.files;

@@ -1,0 +1,4 @@
+/// The volume plug-in for Docker and Podman.
+///
+/// Start with [DockerVolumePlugin].
+package io.lumeo.plugins.docker;
