@@ -34,7 +34,7 @@ public class CliConfigurationOptions {
     return StorageSystemSelector.of(directory, configuration);
   }
 
-  /// Overridden by options that include `--dry-run`.
+  /// Whether the command only plans. Overridden by options that include `--dry-run`.
   public boolean isDryRun() {
     return false;
   }

@@ -79,7 +79,7 @@ public enum ExitCode {
     return code == OK.code || code == WOULD_CHANGE.code;
   }
 
-  /// The one place that maps failures to exit codes.
+  /// Maps a failure to its exit code. No other place does this.
   public static ExitCode of(Throwable failure) {
     return switch (failure) {
       case StorageException known -> of(known);

@@ -109,7 +109,7 @@ public final class PlanFormatter {
     }
   }
 
-  /// An argument vector as one would type it.
+  /// Formats an argument vector as a user would type it.
   public static String command(List<String> arguments) {
     return arguments.stream().map(PlanFormatter::word).collect(Collectors.joining(" "));
   }

@@ -56,7 +56,7 @@ public final class ResultPrinter {
     }
   }
 
-  /// A list: one line each under a heading.
+  /// Prints a list, with one line for each item under a heading.
   public <T extends Record> void list(List<T> items, List<Column<T>> columns) {
     if (!structured(items)) {
       table(items, columns);
@@ -202,7 +202,7 @@ public final class ResultPrinter {
     out.println(oneLine(text));
   }
 
-  /// Commands to paste, or other steps, indented below a heading. Nothing if there are none.
+  /// Prints commands to paste, or other steps, indented below a heading. Nothing if there are none.
   public void steps(String heading, List<String> steps) {
     if (!steps.isEmpty()) {
       line(heading);
