@@ -28,7 +28,7 @@ public final class AccountApiModels {
       }
     }
 
-    /// Omits the password, since records may be logged.
+    /// Formats the record. Omits the password, since records may be logged.
     @Override
     public String toString() {
       return "LoginRequest[%s]".formatted(user == null ? "no user" : user);
@@ -55,7 +55,7 @@ public final class AccountApiModels {
 
   /// The body of a password change; it needs the old password.
   public record PasswordChangeRequest(String currentPassword, String password) {
-    /// Omits the passwords, since records may be logged.
+    /// Formats the record. Omits the passwords, since records may be logged.
     @Override
     public String toString() {
       return "PasswordChangeRequest[]";
@@ -74,7 +74,7 @@ public final class AccountApiModels {
 
   /// A new user.
   public record UserRequest(String name, UserRole role, String password) {
-    /// Omits the password, since records may be logged.
+    /// Formats the record. Omits the password, since records may be logged.
     @Override
     public String toString() {
       return "UserRequest[%s, %s]".formatted(name, role);
@@ -86,7 +86,7 @@ public final class AccountApiModels {
   /// @param disabled whether the account is disabled
   public record UserUpdateRequest(
       @Nullable UserRole role, @Nullable String password, @Nullable Boolean disabled) {
-    /// Omits the password, since records may be logged.
+    /// Formats the record. Omits the password, since records may be logged.
     @Override
     public String toString() {
       return "UserUpdateRequest[%s]".formatted(role);
@@ -130,7 +130,7 @@ public final class AccountApiModels {
           secret);
     }
 
-    /// Omits the secret, since records may be logged.
+    /// Formats the record. Omits the secret, since records may be logged.
     @Override
     public String toString() {
       return "TokenView[%s, %s]".formatted(id, name);

@@ -131,7 +131,7 @@ public final class RestServer implements AutoCloseable {
       this.version = version;
     }
 
-    /// The served pool, for `/health` and `/metrics`.
+    /// Sets the served pool, for `/health` and `/metrics`.
     public Builder pool(PoolHandle served) {
       pool = served;
       return this;
@@ -151,7 +151,7 @@ public final class RestServer implements AutoCloseable {
       return this;
     }
 
-    /// The event bus for changes. The server closes it when it stops.
+    /// Sets the event bus for changes. The server closes it when it stops.
     public Builder events(ServerEventBus bus) {
       events = bus;
       return this;
@@ -193,13 +193,13 @@ public final class RestServer implements AutoCloseable {
       return this;
     }
 
-    /// The allowed host names in addition to `localhost`, without ports.
+    /// Sets the allowed host names in addition to `localhost`, without ports.
     public Builder names(Collection<String> more) {
       more.forEach(name -> names.add(name.toLowerCase(Locale.ROOT)));
       return this;
     }
 
-    /// The trusted reverse proxies.
+    /// Sets the trusted reverse proxies.
     public Builder proxies(Collection<InetAddress> known) {
       proxies = Set.copyOf(known);
       return this;
@@ -220,7 +220,7 @@ public final class RestServer implements AutoCloseable {
       return this;
     }
 
-    /// Starts it.
+    /// Starts the server.
     ///
     /// @throws StorageException.Busy if the port is taken
     public RestServer start() throws IOException {

@@ -266,7 +266,7 @@ public final class TaskManager implements AutoCloseable {
       events.publish(ServerEventBus.Type.TASK, view);
     }
 
-    /// Links it to a plan, which outlives the process.
+    /// Links the task to a plan, which outlives the process.
     @Override
     public void linkPlan(String plan) {
       view = view.withPlan(plan);
@@ -279,7 +279,8 @@ public final class TaskManager implements AutoCloseable {
       events.publish(ServerEventBus.Type.TASK, view);
     }
 
-    /// A caller that only polls for cancellation passes no amounts.
+    /// Records progress, and returns whether the task may continue. A caller that only polls for
+    /// cancellation passes no amounts.
     @Override
     public synchronized boolean update(long done, long total) {
       if (done > 0 || total > 0) {

@@ -43,7 +43,8 @@ public record HttpUserInteraction(
     call.linkPlan(plan);
   }
 
-  /// A rollback reads the snapshot and may delete it, and the path names only the volume.
+  /// Checks that the caller's scopes cover a snapshot. A rollback reads the snapshot and may delete
+  /// it, and the path names only the volume.
   @Override
   public void requireAccess(StorageAddress address) throws StorageException {
     var snapshot = address.path();
@@ -61,7 +62,8 @@ public record HttpUserInteraction(
     return call.caller().role().includes(UserRole.ADMINISTRATOR);
   }
 
-  /// Only the owner's token proves it: any administrator can create the owner's login link.
+  /// Whether the caller has used the owner's token. A session is not enough: any administrator can
+  /// create the owner's login link.
   @Override
   public boolean hasHostAccess() {
     return call.caller().via() == CallerIdentity.AuthMethod.OWNER;
