@@ -76,8 +76,8 @@ public final class PoolNbdExports implements NbdExportProvider {
         .toList();
   }
 
-  /// An empty name requests the default export, which exists only if the pool has exactly one
-  /// volume.
+  /// Opens a volume by its export name. An empty name requests the default export, which exists
+  /// only if the pool has exactly one volume.
   @Override
   public NbdExport open(String name) throws IOException {
     return open(find(name), null, false);
@@ -334,7 +334,8 @@ public final class PoolNbdExports implements NbdExportProvider {
       return owner.ioLimits.getOrDefault(id, IoLimits.NONE);
     }
 
-    /// Snapshots only: a volume changes while it is read.
+    /// Offers the context of changed blocks, unless the export was opened by a grant. Only
+    /// snapshots have it: a volume changes while it is read.
     @Override
     public List<String> contexts() {
       return grant == null && device.isReadOnly()

@@ -310,7 +310,8 @@ public final class ServerAgentRuntime implements Closeable {
     agent.state().recorder().recordEvent(intent, result, description);
   }
 
-  /// Flushes the last minute of samples. A full disk does not fail the shutdown.
+  /// Closes the agent, which flushes the last minute of samples. A full disk does not fail the
+  /// shutdown.
   @Override
   public void close() {
     try {

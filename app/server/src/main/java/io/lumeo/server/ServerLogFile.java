@@ -83,7 +83,7 @@ public final class ServerLogFile implements Closeable {
     before.close();
   }
 
-  /// The log goes to standard error again.
+  /// Closes the file, and sends the log to standard error again.
   @Override
   public synchronized void close() throws IOException {
     CURRENT.updateAndGet(current -> current.filter(log -> !log.equals(this)));
