@@ -30,7 +30,7 @@ public record ChangeSetResult(
     return results.stream().map(ChangeResult::view).toList();
   }
 
-  /// Empty in a dry run.
+  /// Returns the outcomes of the applied plans; empty in a dry run.
   public List<PlanOutcome> outcomes() {
     return results.stream().flatMap(result -> result.outcome().stream()).toList();
   }

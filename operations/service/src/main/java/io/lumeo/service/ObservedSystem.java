@@ -40,7 +40,8 @@ public interface ObservedSystem {
   /// The SYSTEM of its addresses; empty for the default system.
   String prefix();
 
-  /// False until a server has reached the system for the first time. Its lists are then empty.
+  /// Whether an inventory is available. False until a server has reached the system for the first
+  /// time. Its lists are then empty.
   default boolean hasInventory() {
     return true;
   }

@@ -17,8 +17,8 @@ public interface StopSignal {
         public void await() {}
       };
 
-  /// From now on these signals are handled here and the command chooses the exit code. Before this
-  /// call they just end the process.
+  /// Starts to handle the stop signals, so that the command chooses the exit code. Before this call
+  /// they just end the process.
   void arm();
 
   /// Whether a signal has arrived.

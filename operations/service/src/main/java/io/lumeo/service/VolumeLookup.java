@@ -37,7 +37,7 @@ public record VolumeLookup(StorageAddress address, Kind kind) {
     return address.system();
   }
 
-  /// Looks it up.
+  /// Finds the volume or snapshot at the address.
   ///
   /// @throws StorageSystemException.NotFound if the inventory has nothing of this name and kind
   public Volume resolve(VolumeNameResolver names) throws StorageSystemException {

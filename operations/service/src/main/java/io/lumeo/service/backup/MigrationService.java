@@ -289,7 +289,8 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
           context, endpoints.target().name(), Optional.of(endpoints.configuration()));
     }
 
-    /// The audit log must be closed before the configuration is changed.
+    /// Runs audited work in the context of the source host, and then closes the state. The audit
+    /// log must be closed before the configuration is changed.
     @Override
     public <T> T within(Endpoints endpoints, VolumeMigrator.Work<JobRunContext, T> work)
         throws StorageSystemException, IOException, InterruptedException {

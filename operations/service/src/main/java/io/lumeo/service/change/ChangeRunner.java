@@ -74,7 +74,7 @@ public final class ChangeRunner {
     return run(context, context.open(system), changes);
   }
 
-  /// The same for a system that is open already.
+  /// Applies changes, or plans them in a dry run, on a system that is already open.
   ///
   /// @throws StorageSystemException if the change is rejected or fails
   /// @throws IOException if the caller declines or the audit log cannot be written

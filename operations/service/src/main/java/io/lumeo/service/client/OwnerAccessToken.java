@@ -148,7 +148,7 @@ public final class OwnerAccessToken {
         authorization.getBytes(StandardCharsets.UTF_8));
   }
 
-  /// Omits the secret, since tokens may be logged.
+  /// Formats the token. Omits the secret, since tokens may be logged.
   @Override
   public String toString() {
     return "Token(…)";

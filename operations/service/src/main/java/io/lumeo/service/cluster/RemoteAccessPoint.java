@@ -30,7 +30,8 @@ public record RemoteAccessPoint(
     boolean usesExternalCa,
     NbdClientCertificate.Issuer issuer,
     String howToListen) {
-  /// Empty for a system whose volumes Lumeo does not serve.
+  /// Returns the access point of a cluster or pool; empty for a system whose volumes Lumeo does not
+  /// serve.
   ///
   /// @throws StorageSystemException if no master responds
   /// @throws IOException if a pool's CA is unreadable

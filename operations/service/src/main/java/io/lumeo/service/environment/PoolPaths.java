@@ -14,7 +14,7 @@ public record PoolPaths(@Nullable Path metadata, @Nullable Path data, @Nullable 
     return metadata != null || data != null || catalog != null;
   }
 
-  /// The pool they name.
+  /// Returns the files of the pool that these paths name.
   ///
   /// @throws StorageException.InvalidArgument if one is missing
   public PoolFiles files() throws StorageException {

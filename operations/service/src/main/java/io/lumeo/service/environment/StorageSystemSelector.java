@@ -53,14 +53,15 @@ public record StorageSystemSelector(
     return paths.isSpecified() ? Optional.of(paths.files().catalog()) : Optional.empty();
   }
 
-  /// The directory of that pool, if its files are those of a pool's directory.
+  /// The directory of the pool that `--meta` and `--data` name, if its files are those of a pool's
+  /// directory.
   ///
   /// @throws IOException if local I/O fails
   public Optional<Path> directoryOfFiles() throws IOException {
     return new PoolLocation(paths).auditDirectory();
   }
 
-  /// Opens that pool.
+  /// Returns a connector for the pool that `--meta` and `--data` name.
   ///
   /// @throws StorageException if the paths are incomplete
   public PoolConnector filesAccess() throws StorageException {

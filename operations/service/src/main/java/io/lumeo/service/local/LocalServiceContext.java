@@ -128,8 +128,8 @@ public record LocalServiceContext(
     return setups;
   }
 
-  /// A pool's directory stands for all hosts of its own configuration, and only for itself in a
-  /// shared one.
+  /// Returns the hosts that the command's options select. A pool's directory stands for all hosts
+  /// of its own configuration, and only for itself in a shared one.
   @Override
   public List<HostSettings> hosts(Configuration configuration) throws IOException {
     var pool =

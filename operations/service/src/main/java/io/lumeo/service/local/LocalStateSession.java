@@ -217,7 +217,7 @@ public final class LocalStateSession implements ChangeService.OpenRecorder, Stat
     return directory;
   }
 
-  /// Closes the rest also if one resource fails.
+  /// Closes all resources, even if one of them fails.
   @Override
   public void close() throws IOException {
     if (!resources.isEmpty()) {

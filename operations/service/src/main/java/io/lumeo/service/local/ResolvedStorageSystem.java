@@ -168,7 +168,7 @@ public record ResolvedStorageSystem(
     counts.write(state.toAbsolutePath(), pool);
   }
 
-  /// Keeps the system open during the query.
+  /// Runs a query on the system and its basic inventory, and keeps the system open meanwhile.
   @Override
   public <T> T read(UserInteraction requester, ServiceContext.SystemQuery<T> query)
       throws StorageSystemException, IOException {

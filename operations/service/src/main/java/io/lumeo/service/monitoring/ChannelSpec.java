@@ -54,7 +54,7 @@ public record ChannelSpec(
         : List.of("token", "password");
   }
 
-  /// Omits the secrets.
+  /// Formats the channel without its secrets.
   @Override
   public String toString() {
     return "channel " + name;

@@ -7,8 +7,8 @@ import java.io.IOException;
 /// Moves the pool of this server.
 @FunctionalInterface
 public interface ServedPoolMover {
-  /// Returns when the pool's blocks are copied. The server then restarts its API and its agent, in
-  /// the new directory if the move commits. NBD clients stay connected.
+  /// Moves the served pool, and returns when its blocks are copied. The server then restarts its
+  /// API and its agent, in the new directory if the move commits. NBD clients stay connected.
   ///
   /// @throws StorageSystemException if the request is invalid
   /// @throws IOException if the copy fails or is canceled, or another move is running

@@ -181,8 +181,8 @@ public record OfflinePoolService(LocalServiceContext context, PoolLocation pool)
     return volumes == 0 ? "no known loss" : known;
   }
 
-  /// Only the superblock or the shutdown record shows that a root is the latest, even if no other
-  /// was found.
+  /// Whether the root that a recovery has chosen may be out of date. Only the superblock or the
+  /// shutdown record shows that a root is the latest, even if no other was found.
   public static boolean isRootUncertain(PoolMetadataRecoveryReport report) {
     return report.candidates().stream()
         .limit(1)

@@ -103,7 +103,7 @@ public final class RemoteDriverService {
     return new UnfinishedPlans(system(name).unfinishedPlans());
   }
 
-  /// A page has all pools, and the next volumes by name.
+  /// Returns one page of a system's inventory. A page has all pools, and the next volumes by name.
   ///
   /// @throws StorageSystemException if the pool cannot be read
   /// @throws IOException if the system is not the served pool

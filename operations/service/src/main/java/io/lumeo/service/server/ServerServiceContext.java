@@ -67,7 +67,8 @@ public record ServerServiceContext(
     return new ServerSystemObserver(this);
   }
 
-  /// The server has recorded the request itself.
+  /// Changes the state database without an audit record, unless this is a dry run. The server has
+  /// recorded the request itself.
   @Override
   public void changeState(String verb, List<String> targets, String reason, StateChange change)
       throws IOException {

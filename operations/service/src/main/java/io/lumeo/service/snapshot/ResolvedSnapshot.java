@@ -29,7 +29,8 @@ public record ResolvedSnapshot(
     VolumeNameResolver names,
     Volume snapshot,
     String name) {
-  /// Reads the system. Refuses an incomplete copy, and warns of a diverged one.
+  /// Opens the system of an address, and finds the snapshot or volume in it. Refuses an incomplete
+  /// copy, and warns of a diverged one.
   ///
   /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
