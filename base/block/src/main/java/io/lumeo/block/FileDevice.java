@@ -273,7 +273,8 @@ public final class FileDevice implements BlockDevice {
     }
   }
 
-  /// Uses direct I/O, which leaves the page cache as it is, if the file system supports that.
+  /// Reads a range from the medium. Uses direct I/O, which leaves the page cache as it is, if the
+  /// file system supports that.
   @Override
   public void readUncached(long offset, MemorySegment target) throws IOException {
     checkRange(offset, target.byteSize());

@@ -86,7 +86,8 @@ public record LuksHeaderEditor(BlockDevice device, String name) {
     write(header, 0, BlockDevice.SECTOR_BYTES);
   }
 
-  /// See [Cryptsetup#addKey]. The slot is enabled after its content is durable.
+  /// Adds a key, unless the header has it; see [Cryptsetup#addKey]. The slot is enabled after its
+  /// content is durable.
   ///
   /// @throws IOException if a key is wrong, or the volume cannot be written
   public void addKey(LuksKeyFile oldKey, LuksKeyFile newKey) throws IOException {
@@ -99,8 +100,8 @@ public record LuksHeaderEditor(BlockDevice device, String name) {
     write(header, 0, LuksHeader.DESCRIPTOR_BYTES);
   }
 
-  /// See [Cryptsetup#removeKey]. The slot is disabled first: nothing could identify it once its
-  /// content is gone.
+  /// Removes a key from the header; see [Cryptsetup#removeKey]. The slot is disabled first: nothing
+  /// could identify it once its content is gone.
   ///
   /// @throws IOException if the new key is wrong, or the volume cannot be written
   public void removeKey(LuksKeyFile oldKey, LuksKeyFile newKey) throws IOException {

@@ -40,8 +40,9 @@ public final class CephDriver implements StorageDriver {
     return Files.exists(Path.of(DEFAULT_CONF));
   }
 
-  /// Another host or file may refer to the same cluster, but only a query could show that. Listing
-  /// a cluster twice is safer than skipping one.
+  /// Whether the options select this host's default Ceph configuration file. Another host or file
+  /// may refer to the same cluster, but only a query could show that. Listing a cluster twice is
+  /// safer than skipping one.
   @Override
   public boolean matchesLocalSystem(Map<String, String> options) {
     try {

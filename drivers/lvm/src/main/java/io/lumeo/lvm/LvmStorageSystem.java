@@ -216,7 +216,8 @@ public final class LvmStorageSystem implements StorageSystem {
     return reader.usage(state);
   }
 
-  /// [VolumeDeviceReader#read], with the uuids that the last inventory gave to rolled-back volumes.
+  /// Maps device numbers to volumes and pools like [VolumeDeviceReader#read], with the uuids that
+  /// the last inventory gave to rolled-back volumes.
   ///
   /// @throws StorageSystemException if the device mapper cannot be queried
   public Map<String, String> volumeDevices(CommandRunner through) throws StorageSystemException {
@@ -251,7 +252,8 @@ public final class LvmStorageSystem implements StorageSystem {
     return withActivePool(snapshot, context -> thin.between(context, snapshot, base));
   }
 
-  /// This serves read-only requests, which must not activate a pool.
+  /// Returns one page of a delta, or refuses if the pool is inactive. This serves read-only
+  /// requests, which must not activate a pool.
   @Override
   public SnapshotDelta delta(String snapshot, @Nullable String base, long begin, int limit)
       throws StorageSystemException {
@@ -285,7 +287,8 @@ public final class LvmStorageSystem implements StorageSystem {
     }
   }
 
-  /// By default, LVM requires all devices of a volume group to have the same sector size.
+  /// Returns the largest logical sector size among the devices of the pool's volume group. By
+  /// default, LVM requires all devices of a volume group to have the same sector size.
   @Override
   public int sectorBytes(String pool) throws StorageSystemException {
     var state = stateCache.recent().orElse(null);
@@ -372,8 +375,9 @@ public final class LvmStorageSystem implements StorageSystem {
     return draft(named, newId(), readState(named)).plan();
   }
 
-  /// Cached state is safe: applying rereads it, and LVM itself refuses a volume in a pool above its
-  /// threshold. A refusal or an empty plan is confirmed against fresh state.
+  /// Plans a change from recently cached state, if there is any. Cached state is safe: applying
+  /// rereads it, and LVM itself refuses a volume in a pool above its threshold. A refusal or an
+  /// empty plan is confirmed against fresh state.
   @Override
   public Plan planFromCachedState(Change change) throws StorageSystemException {
     var state = stateCache.recent();
@@ -392,7 +396,8 @@ public final class LvmStorageSystem implements StorageSystem {
     }
   }
 
-  /// Does not detect missing programs; only real planning does.
+  /// Plans a change against the last inventory. Does not detect missing programs; only real
+  /// planning does.
   @Override
   public Plan preview(Change change) throws StorageSystemException {
     var state = lastInventoryState;

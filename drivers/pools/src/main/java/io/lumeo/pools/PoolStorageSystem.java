@@ -271,7 +271,8 @@ public final class PoolStorageSystem implements StorageSystem {
     });
   }
 
-  /// An unserved pool stays open, and locked against other processes, until the result is closed.
+  /// Opens ranges of a volume for a transfer. An unserved pool stays open, and locked against other
+  /// processes, until the result is closed.
   @Override
   public VolumeRangeChannel open(String volume, List<VolumeRange> parts, boolean writable)
       throws StorageSystemException {

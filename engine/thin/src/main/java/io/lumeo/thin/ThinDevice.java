@@ -337,8 +337,8 @@ public final class ThinDevice implements BlockDevice {
     }
   }
 
-  /// Without a log, writes wait for a commit as they would for a network, and concurrent ones share
-  /// it.
+  /// Whether this handle must survive restarts while the pool has no mapping log. Without a log,
+  /// writes wait for a commit as they would for a network, and concurrent ones share it.
   @Override
   public boolean isRemote() {
     return survivesRestarts && !pool.isLogging();
@@ -376,7 +376,8 @@ public final class ThinDevice implements BlockDevice {
     completeChange();
   }
 
-  /// Ranges covered by the external origin need explicit zeroes.
+  /// Whether unmapping the range would zero it. Ranges covered by the external origin need explicit
+  /// zeroes.
   @Override
   public boolean zeroesByPunching(long offset, long lengthBytes) {
     return !content.originCovers(offset / blockBytes * blockBytes);
@@ -817,8 +818,8 @@ public final class ThinDevice implements BlockDevice {
     return found;
   }
 
-  /// Implements [io.lumeo.thin.volume.ThinVolumeManager#changes]. Neither device may be written
-  /// concurrently.
+  /// Visits the extents in which this device may differ from `since`; see
+  /// [io.lumeo.thin.volume.ThinVolumeManager#changes]. Neither device may be written concurrently.
   ///
   /// @throws StorageException.OutOfRange if `begin` is outside the device
   /// @throws IOException if a node is unreadable or damaged, or the visitor fails
@@ -828,7 +829,8 @@ public final class ThinDevice implements BlockDevice {
     new SnapshotDeltaScanner(pool, state, begin, visitor).scan(since == null ? null : since.state);
   }
 
-  /// Implements [io.lumeo.thin.volume.ThinVolumeManager#inherited].
+  /// Visits the ranges that this device still maps as it did when it was created; see
+  /// [io.lumeo.thin.volume.ThinVolumeManager#inherited].
   ///
   /// @throws IOException if a node is unreadable or damaged, or the visitor fails
   public void inherited(ExtentVisitor visitor) throws IOException {
@@ -880,7 +882,7 @@ public final class ThinDevice implements BlockDevice {
     }
   }
 
-  /// Waits for in-flight I/O. Writes that are waiting for space fail.
+  /// Closes this handle, after waiting for in-flight I/O. Writes that are waiting for space fail.
   @Override
   public void close() {
     if (closed.compareAndSet(false, true)) {

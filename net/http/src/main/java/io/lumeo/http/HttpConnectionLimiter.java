@@ -90,7 +90,7 @@ public final class HttpConnectionLimiter implements SocketOptions {
             this::closeOverdue, periodNanos, periodNanos, TimeUnit.NANOSECONDS);
   }
 
-  /// Called for each accepted connection.
+  /// Sets the socket options of an accepted connection, and registers it.
   @Override
   public void configureSocket(SocketChannel channel) {
     DEFAULTS.configureSocket(channel);

@@ -59,7 +59,7 @@ public record HttpServerRequest(
     return rawQuery.isEmpty() ? rawPath : rawPath + "?" + rawQuery;
   }
 
-  /// Omits the query and the headers, which may hold secrets.
+  /// Formats the request for logs. Omits the query and the headers, which may hold secrets.
   @Override
   public String toString() {
     return method + " " + rawPath;

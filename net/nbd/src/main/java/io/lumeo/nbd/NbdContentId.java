@@ -6,7 +6,7 @@ package io.lumeo.nbd;
 /// @param generation changes whenever the content is replaced, as by a rollback; at least 0
 public record NbdContentId(String uuid, long generation) {
 
-  /// `UUID/GENERATION`.
+  /// Formats the identity as `UUID/GENERATION`.
   @Override
   public String toString() {
     return uuid + "/" + generation;

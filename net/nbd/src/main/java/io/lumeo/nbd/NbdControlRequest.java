@@ -47,7 +47,8 @@ public record NbdControlRequest(Operation operation, String export, @Nullable Vo
   ///   [Operation#FROZEN], keep it frozen. For [Operation#IDENTIFY] it may be a few seconds old
   public record ControlReply(String uuid, long sizeBytes, boolean wantsFreeze) {}
 
-  /// Three lines: the operation, the [holder][VolumeHolder#encode] and the export.
+  /// Encodes the request as three lines: the operation, the [holder][VolumeHolder#encode] and the
+  /// export.
   public String encode() {
     return operation + "\n" + (holder == null ? "" : holder.encode()) + "\n" + export;
   }

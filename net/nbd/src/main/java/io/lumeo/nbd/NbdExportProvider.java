@@ -26,7 +26,8 @@ public interface NbdExportProvider {
     return open(name);
   }
 
-  /// Null if the server need not restrict its exports to one writer.
+  /// Returns the store of the volumes' holders; null if the server need not restrict its exports to
+  /// one writer.
   default @Nullable NbdHolderStore holderStore() {
     return null;
   }

@@ -205,7 +205,7 @@ public final class Agent implements AutoCloseable {
     return errors.stream().map(ConfigError::toString).collect(Collectors.joining("\n"));
   }
 
-  /// Where a configuration's audit log is.
+  /// Returns the location of a configuration's audit log.
   public static AuditLogLocation locationOf(Configuration configuration) {
     var settings = configuration.audit();
     return new AuditLogLocation(settings.file(), settings.anchor(), settings.rotateAtBytes());

@@ -107,12 +107,12 @@ public final class EmbeddedAgent implements AutoCloseable {
     return agent.setup(settings);
   }
 
-  /// See [Agent#requestPoll].
+  /// Requests an immediate poll of a host; see [Agent#requestPoll].
   public void requestPoll(String host) {
     agent.requestPoll(host);
   }
 
-  /// See [Agent#refresh].
+  /// Polls a host if it has changed since its last poll; see [Agent#refresh].
   public void refresh(String host) {
     agent.refresh(host);
   }

@@ -28,7 +28,7 @@ public record ExclusiveSizeCache(Map<String, Count> byUuid, Map<String, Long> ol
   /// The exclusive size of a volume and when it was measured.
   public record Count(long exclusiveBytes, Instant countedAt) {}
 
-  /// The counts of one moment.
+  /// Converts sizes that were measured at one moment to counts, by UUID.
   public static Map<String, Count> at(Map<String, Long> bytesByUuid, Instant moment) {
     var counts = new HashMap<String, Count>();
     bytesByUuid.forEach((uuid, bytes) -> counts.put(uuid, new Count(bytes, moment)));

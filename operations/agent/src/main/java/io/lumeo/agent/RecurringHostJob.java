@@ -41,7 +41,7 @@ public record RecurringHostJob(Kind kind, String id) {
     return new RecurringHostJob(Kind.VERIFICATION, policy);
   }
 
-  /// Keeping a policy's snapshots on another host.
+  /// Returns the job that replicates a policy's snapshots to another host.
   ///
   /// @param copies their id there
   public static RecurringHostJob copy(String copies) {
@@ -57,7 +57,7 @@ public record RecurringHostJob(Kind kind, String id) {
     return new RecurringHostJob(Kind.TRIM, name);
   }
 
-  /// As it is stored, and shown: `snapshot:databases`.
+  /// Formats the job as it is stored and shown: `snapshot:databases`.
   @Override
   public String toString() {
     return kind.name().toLowerCase(Locale.ROOT) + ":" + id;

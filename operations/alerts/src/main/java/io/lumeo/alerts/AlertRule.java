@@ -78,7 +78,7 @@ public record AlertRule(
     }
   }
 
-  /// In the form `PoolDataFull`; part of an alert's identity.
+  /// The rule's name, such as `PoolDataFull`; part of an alert's identity.
   public String name() {
     return code.ruleName();
   }
@@ -174,7 +174,7 @@ public record AlertRule(
     return measure instanceof MetricExpression.Gauge gauge && gauge.metric() == Metric.PROBLEM;
   }
 
-  /// The steps that hold for the thing with these labels.
+  /// The steps that apply to the object with these labels.
   public List<Step> stepsOf(SortedMap<String, String> labels) {
     return overrides.isEmpty() ? steps : overrides.getOrDefault(labels, steps);
   }

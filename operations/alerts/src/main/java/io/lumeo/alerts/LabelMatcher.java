@@ -66,7 +66,7 @@ public record LabelMatcher(String label, boolean equal, boolean expression, Stri
         || pattern().programSize() > MAX_INSTRUCTIONS;
   }
 
-  /// Takes time linear in the length of the label.
+  /// Whether the labels satisfy this condition. Takes time linear in the length of the label.
   public boolean matches(Map<String, String> labels) {
     var text = labels.getOrDefault(label, "");
     return (expression ? pattern().matches(text) : value.equals(text)) == equal;
@@ -76,7 +76,7 @@ public record LabelMatcher(String label, boolean equal, boolean expression, Stri
     return Pattern.compile(value, Pattern.DOTALL);
   }
 
-  /// In the form that [#parse] reads.
+  /// Formats the matcher in the form that [#parse] reads.
   @Override
   public String toString() {
     var operator = (equal ? "=" : "!") + (expression ? "~" : equal ? "" : "=");

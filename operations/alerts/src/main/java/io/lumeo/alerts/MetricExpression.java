@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 /// The value that a rule tests, computed the same way here and in PromQL.
 public sealed interface MetricExpression {
 
-  /// One value per thing, by its labels.
+  /// Computes one value for each object, by its labels.
   ///
   /// @param observations by their metric
   List<MetricSample> read(Map<String, List<MetricSample>> observations, Instant now);

@@ -31,7 +31,7 @@ public sealed interface AuditChainStatus {
   /// @param problem the error, phrased as the end of a sentence
   record Broken(Path file, long line, String problem) implements AuditChainStatus {
 
-    /// In the form that editors jump to.
+    /// Formats the problem as `FILE:LINE: PROBLEM`, which editors can jump to.
     @Override
     public String toString() {
       return "%s:%d: %s".formatted(file, line, problem);

@@ -15,7 +15,7 @@ public enum AuditResult {
   /// A dry run.
   DRY_RUN;
 
-  /// As written in the log: `dry-run`.
+  /// The result's name in the log: `dry-run`.
   public String label() {
     return JsonRecordMapper.enumName(this);
   }

@@ -13,7 +13,8 @@ public record LimitCrossingEstimate(
     @Nullable Instant early, @Nullable Instant likely, @Nullable Instant late) {
   private static final LimitCrossingEstimate NEVER = new LimitCrossingEstimate(null, null, null);
 
-  /// Not within two years, or unknown.
+  /// Returns the estimate for a limit that is not reached within two years, or whose date is
+  /// unknown.
   public static LimitCrossingEstimate never() {
     return NEVER;
   }

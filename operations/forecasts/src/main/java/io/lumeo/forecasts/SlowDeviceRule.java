@@ -35,7 +35,7 @@ public sealed interface SlowDeviceRule {
     private static final double MIN_QUEUE_DEPTH = 1;
     private static final double NOISE_DEVIATIONS = 3;
 
-    /// A fall by half over ten minutes.
+    /// The default rule: a fall by half over ten minutes.
     public static IopsDrop defaults() {
       return new IopsDrop(0.5, Duration.ofMinutes(10));
     }
@@ -88,7 +88,7 @@ public sealed interface SlowDeviceRule {
   /// @param duration how long it must have been so
   record HighLatency(double limitSeconds, Duration duration) implements SlowDeviceRule {
 
-    /// 100 ms for five minutes.
+    /// The default rule: 100 ms for five minutes.
     public static HighLatency defaults() {
       return new HighLatency(0.1, Duration.ofMinutes(5));
     }

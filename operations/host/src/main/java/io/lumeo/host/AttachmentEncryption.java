@@ -41,7 +41,7 @@ public final class AttachmentEncryption {
 
   /// Work on a LUKS header.
   public interface HeaderFunction<T> {
-    /// Does the work.
+    /// Reads or edits a LUKS header.
     ///
     /// @throws IOException if the header cannot be read or written
     T apply(LuksHeaderEditor editor) throws IOException;

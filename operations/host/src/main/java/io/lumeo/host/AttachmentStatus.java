@@ -27,14 +27,14 @@ public record AttachmentStatus(
     return fileSystem != null && fileSystem.state() == state;
   }
 
-  /// `'db' is mounted at /srv/db`, or `'db' is attached as /dev/nbd0`.
+  /// Describes the attachment: `'db' is mounted at /srv/db`, or `'db' is attached as /dev/nbd0`.
   public String description() {
     return fileSystem == null
         ? "'%s' is attached as %s".formatted(attachment.displayName(), device)
         : "'%s' is mounted at %s".formatted(attachment.displayName(), fileSystem.mountPoint());
   }
 
-  /// Ends the attachment, from any working directory.
+  /// Returns the remedy that ends the attachment, from any working directory.
   public Remedy releaseRemedy() {
     if (fileSystem == null) {
       return RemedyAction.DETACH_VOLUME

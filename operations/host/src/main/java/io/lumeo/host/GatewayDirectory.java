@@ -31,7 +31,7 @@ public record GatewayDirectory(Path directory) {
     }
   }
 
-  /// Empty for the directory of a pool.
+  /// Recognizes the directory of a cluster or a node; empty for any other, such as a pool's.
   public static Optional<GatewayDirectory> at(Path directory) {
     boolean isOfNode =
         Files.isDirectory(directory.resolve("certificates"))

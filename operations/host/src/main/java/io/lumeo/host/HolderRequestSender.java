@@ -25,7 +25,8 @@ public record HolderRequestSender(
     StorageSystem system, String volume, String holder, String requestId) {
   private static final int MAX_ATTEMPTS = 3;
 
-  /// Empty unless the volume has a writer of this kind that takes requests.
+  /// Returns a sender of requests to a volume's writer. Empty unless the volume has a writer of
+  /// this kind that takes requests.
   public static Optional<HolderRequestSender> toWriter(
       StorageSystem system, Volume volume, VolumeHolder.Kind kind) {
     return volume.holders().stream()

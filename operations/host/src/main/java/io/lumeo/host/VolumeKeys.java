@@ -22,8 +22,8 @@ public record VolumeKeys(LuksHeader header, Set<ByteBuffer> salts) {
   /// The part of a volume that [#parse] needs.
   public static final VolumeRange HEADER = new VolumeRange(0, LuksHeader.DESCRIPTOR_BYTES);
 
-  /// Reads those of a volume or snapshot; empty if its clients do not encrypt it, or it has no key
-  /// yet.
+  /// Reads the key identities of a volume or snapshot; empty if its clients do not encrypt it, or
+  /// it has no key yet.
   ///
   /// @throws StorageSystemException if it cannot be read
   public static Optional<VolumeKeys> of(StorageSystem system, Volume volume)
@@ -36,7 +36,7 @@ public record VolumeKeys(LuksHeader header, Set<ByteBuffer> salts) {
     }
   }
 
-  /// Empty if the bytes are not a header with a key.
+  /// Parses the start of a LUKS header. Empty if the bytes are not a header with a key.
   public static Optional<VolumeKeys> parse(ByteBuffer start) {
     return LuksHeader.parse(start)
         .filter(header -> header.uuid() != null)

@@ -189,7 +189,8 @@ public final class VolumeMounter {
     void run() throws IOException;
   }
 
-  /// A full pool must not keep a volume from being mounted.
+  /// Grows a file system, and only warns if that fails. A full pool must not keep a volume from
+  /// being mounted.
   public static void tryToGrow(Growth growth, Consumer<String> warnings) {
     try {
       growth.run();
@@ -271,7 +272,9 @@ public final class VolumeMounter {
     return Optional.empty();
   }
 
-  /// Mount propagation also shows a mount below each bind mount of one of its ancestors.
+  /// Whether a mount point looks like a propagated copy of `original`, by its last two path
+  /// components. Mount propagation also shows a mount below each bind mount of one of its
+  /// ancestors.
   public static boolean isPropagated(String mountPoint, String original) {
     return mountPoint.endsWith(
         original.substring(Math.max(0, original.lastIndexOf('/', original.lastIndexOf('/') - 1))));

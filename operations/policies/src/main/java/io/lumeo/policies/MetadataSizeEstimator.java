@@ -14,8 +14,9 @@ public final class MetadataSizeEstimator {
 
   private MetadataSizeEstimator() {}
 
-  /// The minimum, or more if current usage shows it because snapshots have diverged. 0 for a pool
-  /// without its own metadata or with an unknown chunk size.
+  /// Estimates the metadata bytes that a pool needs when its data is full: the minimum, or more if
+  /// current usage shows that snapshots have diverged. 0 for a pool without its own metadata or
+  /// with an unknown chunk size.
   public static long bytes(Pool pool) {
     var metadata = pool.metadata();
     if (metadata == null || pool.unitBytes() == 0) {

@@ -32,7 +32,7 @@ public record PolicyRunKey(String policy, Instant scheduledAt) {
         : Optional.empty();
   }
 
-  /// `nightly@2026-03-29T01:00:00Z`.
+  /// Formats the key like `nightly@2026-03-29T01:00:00Z`.
   @Override
   public String toString() {
     return policy + "@" + scheduledAt;

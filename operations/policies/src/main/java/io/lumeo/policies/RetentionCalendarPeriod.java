@@ -61,7 +61,7 @@ public enum RetentionCalendarPeriod {
     return number < 10 ? "0" + number : String.valueOf(number);
   }
 
-  /// As it is written in a configuration: `hourly`.
+  /// Returns the period's name in a configuration: `hourly`.
   @Override
   public String toString() {
     return configKey;

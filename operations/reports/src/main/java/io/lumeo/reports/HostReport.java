@@ -36,7 +36,7 @@ public record HostReport(
     notes = List.copyOf(notes);
   }
 
-  /// A host as its inventory shows it.
+  /// Creates a host's section from its inventory.
   ///
   /// @param growths by the uuid of the pool
   public static HostReport of(

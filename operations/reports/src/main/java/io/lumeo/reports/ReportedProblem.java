@@ -26,7 +26,7 @@ public record ReportedProblem(
     return !step.isEmpty() && !Character.isUpperCase(step.codePointAt(0));
   }
 
-  /// An alert that fires.
+  /// Converts the notification of a firing alert.
   public static ReportedProblem of(AlertNotification notice) {
     return new ReportedProblem(
         notice.severity(),

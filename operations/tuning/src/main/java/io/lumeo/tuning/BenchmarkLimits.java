@@ -19,7 +19,7 @@ public record BenchmarkLimits(long regionBytes, Duration timeLimit, int rounds) 
     }
   }
 
-  /// 1 GiB, ten seconds, three rounds.
+  /// The default limits: 1 GiB, ten seconds, three rounds.
   public static BenchmarkLimits defaults() {
     return new BenchmarkLimits(1 << 30, Duration.ofSeconds(10), 3);
   }

@@ -173,7 +173,8 @@ public final class CrashingDisk implements BlockDevice {
     }
   }
 
-  /// Behaves as if the whole disk were cached, unless a fault is set, which might block.
+  /// Reads a range without blocking. Behaves as if the whole disk were cached, unless a fault is
+  /// set, which might block.
   @Override
   public synchronized boolean tryRead(long offset, MemorySegment target) throws IOException {
     checkRange(offset, target.byteSize());

@@ -24,7 +24,7 @@ public interface DiskFault {
   /// extension they describe the added range.
   void before(Operation operation, long offset, long lengthBytes) throws IOException;
 
-  /// The `n`-th operation of the kind fails, counted from 1.
+  /// Returns a fault that fails the `n`-th operation of the kind, counted from 1.
   static DiskFault atNth(Operation kind, long n) {
     var seen = new AtomicLong();
     return (operation, offset, _) -> {
@@ -34,7 +34,7 @@ public interface DiskFault {
     };
   }
 
-  /// Operations of the kind fail wherever they touch the range.
+  /// Returns a fault that fails the operations of the kind that touch the range.
   static DiskFault inRange(Operation kind, long start, long lengthBytes) {
     return (operation, offset, length) -> {
       if (operation == kind && offset < start + lengthBytes && start < offset + length) {
@@ -43,7 +43,7 @@ public interface DiskFault {
     };
   }
 
-  /// Every operation of the kind fails.
+  /// Returns a fault that fails every operation of the kind.
   static DiskFault always(Operation kind) {
     return (operation, offset, _) -> {
       if (operation == kind) {

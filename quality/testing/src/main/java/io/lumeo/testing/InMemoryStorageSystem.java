@@ -281,7 +281,7 @@ public final class InMemoryStorageSystem implements StorageSystem {
     content(uuid).raw = true;
   }
 
-  /// Inspections of this snapshot time out.
+  /// Makes inspections of this snapshot time out.
   public synchronized void setTooSlow(String uuid) {
     content(uuid).tooSlow = true;
   }
@@ -692,7 +692,8 @@ public final class InMemoryStorageSystem implements StorageSystem {
     }
   }
 
-  /// Volumes share no blocks here, so all their space is exclusive.
+  /// Returns the used bytes of each volume. Volumes share no blocks here, so all their space is
+  /// exclusive.
   @Override
   public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
       throws StorageSystemException {

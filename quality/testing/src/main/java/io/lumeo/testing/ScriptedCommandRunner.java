@@ -74,7 +74,7 @@ public final class ScriptedCommandRunner implements CommandRunner {
     this.mishaps = List.copyOf(mishaps);
   }
 
-  /// A reliable host.
+  /// Returns a runner that injects no faults.
   public static ScriptedCommandRunner answering(Script script) {
     return new ScriptedCommandRunner(script, new Random(0), 0, EnumSet.allOf(InjectedFault.class));
   }

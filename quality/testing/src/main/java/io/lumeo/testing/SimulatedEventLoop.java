@@ -104,7 +104,8 @@ public final class SimulatedEventLoop implements EventLoop {
     };
   }
 
-  /// The task runs as one step after a random time, and its result comes after another.
+  /// Simulates a blocking task. The task runs as one step after a random time, and its result comes
+  /// after another.
   @Override
   public <T> CompletableFuture<T> runBlocking(Callable<T> task) {
     var result = new CompletableFuture<T>();
@@ -124,7 +125,8 @@ public final class SimulatedEventLoop implements EventLoop {
     return result;
   }
 
-  /// Thrown from the clock, because a future would swallow it here.
+  /// Fails the simulation. The error is thrown from the clock, because a future would swallow it
+  /// here.
   @Override
   public void fatal(Throwable bug) {
     clock.schedule(

@@ -61,7 +61,8 @@ public final class SpaceAccountingExample {
     this.cluster = cluster;
   }
 
-  /// The eight rows, and the tables of all extents.
+  /// Runs the example in the replay profile, and checks the eight rows and the tables of all
+  /// extents.
   public void inTheReplayProfile() throws IOException {
     cluster.call(new ClusterAdminRequest.SetSpaceProfile(true));
     create();
@@ -100,7 +101,8 @@ public final class SpaceAccountingExample {
     assertEquals(secondTable(), extents("volume1"));
   }
 
-  /// Space is freed only after acknowledgment, and a clone is charged immediately.
+  /// Runs the example in the strict profile. Space is freed only after acknowledgment, and a clone
+  /// is charged immediately.
   public void inTheStrictProfile() throws IOException {
     create();
     writeEightExtents(1);

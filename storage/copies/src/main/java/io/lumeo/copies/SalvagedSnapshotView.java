@@ -121,7 +121,8 @@ public final class SalvagedSnapshotView extends ForwardingStorageSystem {
       return channel.sizeBytes();
     }
 
-    /// A range that has failed once stays zeroes, so that the copy can be verified.
+    /// Reads a range, with zeroes for its unreadable parts. A range that has failed once stays
+    /// zeroes, so that the copy can be verified.
     @Override
     public ByteBuffer read(long position, int lengthBytes) throws StorageSystemException {
       var parts = inVolume(position, lengthBytes);

@@ -27,7 +27,7 @@ public abstract sealed class StorageSystemException extends Exception
     return problem;
   }
 
-  /// Never null.
+  /// Returns the message, which is never null.
   @Override
   public String getMessage() {
     return String.valueOf(super.getMessage());

@@ -253,7 +253,7 @@ public record Volume(
     return new VolumeRef(uuid, storedName(), isSnapshot(), origin, tags);
   }
 
-  /// See [io.lumeo.storage.plan.IncompleteCopyValidator].
+  /// Whether it is an incomplete copy; see [io.lumeo.storage.plan.IncompleteCopyValidator].
   public boolean isIncompleteCopy() {
     return VolumeTags.isIncompleteCopy(tags);
   }

@@ -189,7 +189,8 @@ public record VolumeHolders(long version, List<VolumeHolder> entries) {
         it -> it.with(Access.WRITER, it.kind() == Kind.GUEST ? gateway : it.gateway()));
   }
 
-  /// Makes guests readers for good: what they have cached is out of date once another has written.
+  /// Makes the selected guests readers permanently: their caches are out of date once another
+  /// client has written.
   public VolumeHolders refuse(Predicate<VolumeHolder> selected) {
     return replace(
         selected.and(it -> it.kind() == Kind.GUEST && it.mayWrite()), it -> it.with(Access.READER));

@@ -122,7 +122,7 @@ public final class FuseDevice implements Closeable {
     }
   }
 
-  /// Fails all pending and future requests. Does not unmount.
+  /// Closes the channel, which fails all pending and future requests. Does not unmount.
   @Override
   public void close() throws IOException {
     check("close", Math.min(LinuxSyscalls.close(descriptor), LinuxSyscalls.close(eventFd)));

@@ -62,7 +62,7 @@ public final class HumanFormat {
     return name.equals("pool") ? "the pool" : "pool " + name;
   }
 
-  /// A ratio of 0 to 1 → `81.3 %`.
+  /// Formats a ratio of 0 to 1 as a percentage: `81.3 %`.
   public static String percent(double ratio) {
     return number(ratio * 100) + " %";
   }
@@ -72,7 +72,8 @@ public final class HumanFormat {
     return tenths.endsWith(".0") ? tenths.substring(0, tenths.length() - 2) : tenths;
   }
 
-  /// `26 h 10 min` → `1 d 2 h`: the two largest units that are not zero.
+  /// Formats a duration in its two largest units that are not zero: `26 h 10 min` becomes `1 d 2
+  /// h`.
   public static String duration(Duration duration) {
     var seconds = duration.abs().toSeconds();
     if (seconds < 60) {

@@ -79,7 +79,7 @@ public final class DataBackupReader {
         location);
   }
 
-  /// Ascending by pid, so a parent comes before its children.
+  /// Returns the extents in ascending order of pid, so a parent comes before its children.
   public List<BackupExtent> extents() {
     return List.copyOf(extents.values());
   }

@@ -49,8 +49,8 @@ public final class StripeReader {
     this.timings = timings;
   }
 
-  /// Bytes of the extent that the stripe stands for. They come from the data fragments, and are
-  /// decoded from any k only where one of those is missing, damaged or slow.
+  /// Reads a range of the extent that the stripe encodes. The bytes come from the data fragments,
+  /// and are decoded from any k only where one of those is missing, damaged or slow.
   public CompletableFuture<MemorySegment> read(Stripe stripe, long offset, int lengthBytes) {
     var result = MemorySegment.ofArray(new byte[lengthBytes]);
     var parts = new ArrayList<CompletableFuture<?>>();

@@ -192,13 +192,15 @@ public interface VersionedFileStore {
   /// @throws IOException `DENIED` on a gateway, or if no leader responds
   void removeRule(String prefix) throws IOException;
 
-  /// As [io.lumeo.cluster.protocol.files.ClusterFileChange.EnableVersioning].
+  /// Makes a bucket keep versions; see
+  /// [io.lumeo.cluster.protocol.files.ClusterFileChange.EnableVersioning].
   ///
   /// @return an id above those of all earlier versions, and below those of all later ones
   /// @throws IOException if the request is rejected or no leader responds
   long enableVersioning(String bucket) throws IOException;
 
-  /// As [io.lumeo.cluster.protocol.files.ClusterFileChange.EndVersioning].
+  /// Cleans up the settings of a deleted bucket; see
+  /// [io.lumeo.cluster.protocol.files.ClusterFileChange.EndVersioning].
   ///
   /// @throws IOException if the request is rejected or no leader responds
   void endVersioning(String bucket) throws IOException;

@@ -112,7 +112,7 @@ public final class AttachedVolume {
     return runInRange(offset, lengthBytes, () -> reader.read(offset, lengthBytes));
   }
 
-  /// Completes when every current replica has the bytes.
+  /// Writes a range. Completes when every current replica has the bytes.
   ///
   /// @param data on the heap; it is kept, and must never change
   /// @param through whether it completes only when the bytes are durable

@@ -80,8 +80,8 @@ public final class GatewayNbdExports implements NbdExportProvider {
     return grantsOf(GatewayFutures.await(gateway.getCurrent(uuids)).volumes());
   }
 
-  /// Attaches by uuid, because the name may have passed to another volume. A reader does not need
-  /// the lease.
+  /// Opens the export of a grant. Attaches by uuid, because the name may have passed to another
+  /// volume. A reader does not need the lease.
   @Override
   public NbdExport openGranted(NbdGrant grant, boolean reconnects) throws IOException {
     return new VolumeExport(

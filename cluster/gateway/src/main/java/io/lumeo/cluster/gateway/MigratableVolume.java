@@ -101,7 +101,7 @@ public final class MigratableVolume {
     return location instanceof Local(var volume) && volume.isReadOnly();
   }
 
-  /// As [AttachedVolume#read].
+  /// Reads a range like [AttachedVolume#read], through the gateway that holds the lease.
   public CompletableFuture<MemorySegment> read(long offset, int lengthBytes) {
     return run(
         new Request<>(

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 public final class MasterMetadataBackup {
   /// The bytes returned by [io.lumeo.cluster.protocol.ClusterAdminRequest.Backup].
   public interface Image {
-    /// Reads them from the start.
+    /// Opens a stream of the image's bytes, from the start.
     ///
     /// @throws IOException if they are unavailable
     InputStream open() throws IOException;

@@ -73,7 +73,7 @@ public final class MasterStateMachine implements ReplicatedLog.StateMachine {
     state.save(snapshot);
   }
 
-  /// See [ClusterState#saveHeap].
+  /// Writes the leader epoch and the state on the heap; see [ClusterState#saveHeap].
   ///
   /// @throws IOException if the stream cannot be written
   public void saveHeap(OutputStream snapshot, LoopCaller loop) throws IOException {
@@ -88,7 +88,8 @@ public final class MasterStateMachine implements ReplicatedLog.StateMachine {
     leaderEpoch = saved;
   }
 
-  /// See [ClusterState#load(InputStream, LoopCaller.Action, LoopCaller)].
+  /// Replaces the leader epoch and the state with a snapshot; see [ClusterState#load(InputStream,
+  /// LoopCaller.Action, LoopCaller)].
   ///
   /// @throws IOException if the snapshot is unreadable or damaged
   public void load(InputStream snapshot, LoopCaller.Action<IOException> resetStore, LoopCaller loop)

@@ -176,7 +176,7 @@ public final class FileNamespace {
                 .toList());
   }
 
-  /// See [KeyValueStore#isNearlyFull].
+  /// Whether the store is [nearly full][KeyValueStore#isNearlyFull].
   public boolean isNearlyFull() {
     return store.isNearlyFull();
   }

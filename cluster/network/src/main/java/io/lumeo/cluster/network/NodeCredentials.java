@@ -169,7 +169,7 @@ public final class NodeCredentials {
         fingerprint(), new PeerIdentity.Role[0], _ -> false, clock, caCertificate);
   }
 
-  /// The revocations that this node has learnt of.
+  /// The revocations that this node knows.
   public List<EnrolledPeer> revocations() {
     return revoked().all();
   }

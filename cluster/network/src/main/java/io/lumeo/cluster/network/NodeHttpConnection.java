@@ -15,7 +15,8 @@ public record NodeHttpConnection(
   /// Serves such connections.
   @FunctionalInterface
   public interface Server {
-    /// Called on the connection's own thread. The connection is closed when this returns.
+    /// Serves a connection, on that connection's own thread. The connection is closed when this
+    /// returns.
     ///
     /// @throws IOException if the connection fails
     void serve(NodeHttpConnection connection) throws IOException;

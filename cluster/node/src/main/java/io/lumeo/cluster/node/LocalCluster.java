@@ -163,7 +163,7 @@ public final class LocalCluster {
     return directory;
   }
 
-  /// Masters, then datanodes, then gateways.
+  /// Returns all nodes: masters, then datanodes, then gateways.
   public List<NodeConfiguration> nodes() {
     return nodes;
   }

@@ -28,7 +28,8 @@ public final class MasterStateExporter {
 
   private MasterStateExporter() {}
 
-  /// Only reads the master's directory, whose disk may be full or read-only.
+  /// Reads a stopped master's state and passes it to `destination`. Only reads the master's
+  /// directory, whose disk may be full or read-only.
   ///
   /// @param temporaryDirectory holds the changes to files since the master's last snapshot
   /// @param singleMaster whether a restore begins with this master as the only member

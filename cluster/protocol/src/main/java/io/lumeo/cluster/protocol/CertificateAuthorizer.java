@@ -11,8 +11,8 @@ public interface CertificateAuthorizer {
   /// is unknown, used, expired or for another role.
   CompletableFuture<EnrolledPeer> redeemToken(String secretHash, PeerIdentity node, String keyHash);
 
-  /// Fails with `REFUSED` while the clock is set back. An expired certificate might then appear
-  /// valid, and the new one would expire early.
+  /// Authorizes the renewal of a certificate. Fails with `REFUSED` while the clock is set back. An
+  /// expired certificate might then appear valid, and the new one would expire early.
   CompletableFuture<Ack> authorizeRenewal();
 
   /// Succeeds once an administrator has approved a new key for the holder of an expired

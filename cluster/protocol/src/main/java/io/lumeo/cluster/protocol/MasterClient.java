@@ -37,7 +37,8 @@ public final class MasterClient {
     return addresses;
   }
 
-  /// Retries until a leader replies or `timeout` expires, so the request must be idempotent.
+  /// Sends a request to the leader. Retries until a leader replies or `timeout` expires, so the
+  /// request must be idempotent.
   ///
   /// @param attemptTimeout how long to wait for one master
   public <R extends Record> CompletableFuture<R> call(

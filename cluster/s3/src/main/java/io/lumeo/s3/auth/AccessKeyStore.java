@@ -45,7 +45,7 @@ public final class AccessKeyStore {
 
   /// A key with its secret.
   public record IssuedAccessKey(AccessKey key, String secret) {
-    /// Without the secret.
+    /// Formats the key without its secret.
     @Override
     public String toString() {
       return key.toString();

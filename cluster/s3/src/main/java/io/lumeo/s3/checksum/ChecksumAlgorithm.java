@@ -43,7 +43,7 @@ public enum ChecksumAlgorithm {
           .findFirst();
     }
 
-    /// Clients may leave out the number of parts.
+    /// Whether this checksum matches the computed one. Clients may leave out the number of parts.
     public boolean matches(ChecksumValue actual) {
       return algorithm == actual.algorithm
           && (actual.text.equals(text) || actual.text.startsWith(text + "-"));

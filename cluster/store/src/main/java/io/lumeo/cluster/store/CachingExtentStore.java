@@ -58,7 +58,8 @@ public final class CachingExtentStore implements ExtentStore {
     }
   }
 
-  /// Succeeds only on a cache hit, so that a miss goes through [#read] and fills the cache.
+  /// Reads a range from the cache. Succeeds only on a cache hit, so that a miss goes through
+  /// [#read] and fills the cache.
   @Override
   public synchronized boolean tryRead(long pid, long offset, MemorySegment target) {
     boolean hit = isCacheable(offset, target) && pages.get(pid, offset, target);

@@ -116,7 +116,7 @@ public final class ClusterAdmin {
         .certificate();
   }
 
-  /// One node.
+  /// Returns the status of one node.
   ///
   /// @throws StorageSystemException.NotFound if there is none of that name
   public NodeView node(String name) throws StorageSystemException {

@@ -104,7 +104,7 @@ public final class DiskErrorLog implements Closeable {
     }
   }
 
-  /// Resets the counts, and forgets the failures that have lost no data for good.
+  /// Resets the counts, and forgets the failures that caused no permanent data loss.
   ///
   /// @throws IOException if the file cannot be written
   public synchronized void clear() throws IOException {
@@ -145,7 +145,7 @@ public final class DiskErrorLog implements Closeable {
     isDirty = false;
   }
 
-  /// Gives the uncopied ranges another chance.
+  /// Marks the uncopied ranges of an abandoned move as failed, so that they are tried again.
   public synchronized void abandonMove() {
     var next = new TreeMap<>(ranges);
     next.replaceAll((_, range) ->

@@ -119,8 +119,8 @@ public final class DiskMirror implements BlockDevice {
         (device, at, length) -> device.write(at, data.asSlice(at - offset, length)));
   }
 
-  /// The pool does not zero a new block that is a hole in the source, so the target must read as
-  /// zeroes even if it cannot punch holes.
+  /// Zeroes the range, by punching a hole where possible. The pool does not zero a new block that
+  /// is a hole in the source, so the target must read as zeroes even if it cannot punch holes.
   @Override
   public void discard(long offset, long lengthBytes) throws IOException {
     writeZeroes(offset, lengthBytes, WriteZeroesMode.MAY_PUNCH);

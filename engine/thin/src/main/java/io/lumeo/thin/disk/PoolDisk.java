@@ -113,7 +113,8 @@ public final class PoolDisk implements BlockDevice {
     overwrite(offset, lengthBytes, disk -> disk.writeZeroes(offset, lengthBytes, mode));
   }
 
-  /// A pool allocates only new data blocks, whose earlier content no longer matters.
+  /// Preallocates a range, and treats it as overwritten. A pool allocates only new data blocks,
+  /// whose earlier content no longer matters.
   @Override
   public void allocate(long offset, long lengthBytes) throws IOException {
     overwrite(offset, lengthBytes, disk -> disk.allocate(offset, lengthBytes));

@@ -51,7 +51,7 @@ public record LocalNbdExport(Path socket, String name, @Nullable String owner) {
             NbdClientHandshake.negotiateLocal(channel, name, false)));
   }
 
-  /// Makes a connection for the kernel's client.
+  /// Creates a connection for the kernel's client.
   ///
   /// @throws IOException as for [#connect]
   public NegotiatedSocket connectForKernel() throws IOException {

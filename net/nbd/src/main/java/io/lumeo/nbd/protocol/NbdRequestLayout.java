@@ -52,7 +52,7 @@ public final class NbdRequestLayout {
     return segment.get(U64, at + OFFSET_AT);
   }
 
-  /// Unsigned on the wire: 0 to 2^32 - 1.
+  /// Reads the request's length, which is unsigned on the wire: 0 to 2^32 - 1.
   public static long lengthBytes(MemorySegment segment, long at) {
     return Integer.toUnsignedLong(segment.get(U32, at + LENGTH_AT));
   }

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /// @param code the authorization code, or null
 /// @param error the OAuth error code, or null
 public record OidcCallback(String state, @Nullable String code, @Nullable String error) {
-  /// Never the code: records end up in logs.
+  /// Formats the callback without its code, since records may be logged.
   @Override
   public String toString() {
     return "OidcCallback[%s]".formatted(error == null ? "with a code" : "without a code");

@@ -82,7 +82,7 @@ public record OidcLoginAttempt(String secret) {
     }
   }
 
-  /// Never the secret: records end up in logs.
+  /// Formats the attempt without its secret, since records may be logged.
   @Override
   public String toString() {
     return "Attempt";

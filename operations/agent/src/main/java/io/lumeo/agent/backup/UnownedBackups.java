@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 /// @param hasDiverged whether one was written after the two installations separated
 public record UnownedBackups(
     String policy, String repository, List<VolumeBackup> backups, boolean hasDiverged) {
-  /// Finds them.
+  /// Finds a policy's unowned backups in a repository's listing.
   ///
   /// @param volumes those that the policy selects
   public static UnownedBackups find(

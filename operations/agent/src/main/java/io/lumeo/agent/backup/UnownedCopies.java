@@ -21,7 +21,7 @@ import java.util.TreeSet;
 ///
 /// @param host that has them
 public record UnownedCopies(String policy, ManagedHost host, List<Volume> copies) {
-  /// Finds them in the destination's inventory.
+  /// Finds a policy's unowned replicated snapshots in the destination's inventory.
   public static UnownedCopies find(
       String policy, SnapshotCopySettings settings, ManagedHost host, Inventory inventory) {
     return new UnownedCopies(
@@ -54,7 +54,7 @@ public record UnownedCopies(String policy, ManagedHost host, List<Volume> copies
                     RemedyAction.ADOPT_POLICY.of(policy).command()));
   }
 
-  /// Assigns them to this installation.
+  /// Assigns the replicated snapshots to this installation.
   ///
   /// @throws StorageSystemException if a tag cannot be changed
   public void adopt(SnapshotCopier.ChangeApplier applier) throws StorageSystemException {

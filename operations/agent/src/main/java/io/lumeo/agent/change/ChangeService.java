@@ -48,7 +48,7 @@ public final class ChangeService {
   /// Notified of every applied plan, also a failed one, on the thread that applied it.
   @FunctionalInterface
   public interface Listener {
-    /// Must neither block nor throw.
+    /// Receives a plan that has, or may have, changed its system. Must neither block nor throw.
     ///
     /// @param isInDoubt whether the plan may be half done, or its end is not recorded
     void changed(Plan plan, boolean isInDoubt);
@@ -222,8 +222,8 @@ public final class ChangeService {
     }
   }
 
-  /// Makes a change for an unattended run that continues after failures. Every result is recorded:
-  /// also a dry run, a failure to plan, and nothing to do.
+  /// Applies a change for an unattended run that continues after failures. Every result is
+  /// recorded: also a dry run, a failure to plan, and nothing to do.
   ///
   /// @throws IOException if it cannot be recorded; if before the change, nothing was done
   public JobActionResult attempt(
@@ -303,7 +303,8 @@ public final class ChangeService {
     T run() throws StorageSystemException;
   }
 
-  /// Makes such a change between its two audit lines. Not for a dry run.
+  /// Applies a change that has no plan, between the audit records of its intent and its outcome.
+  /// Not for a dry run.
   ///
   /// @throws StorageSystemException also if it cannot be recorded: `Refused` before,
   ///   `PartiallyApplied` afterwards

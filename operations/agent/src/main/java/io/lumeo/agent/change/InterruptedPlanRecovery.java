@@ -40,7 +40,8 @@ public final class InterruptedPlanRecovery {
     this.recorder = state.recorder();
   }
 
-  /// Recovers what it can. The rest is reported as a problem and retried next time.
+  /// Recovers as many interrupted plans as possible. The rest is reported as a problem and retried
+  /// next time.
   ///
   /// @return whether nothing is left
   /// @throws StorageSystemException if the host cannot be read

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param series the series of its used bytes
 public record CapacityUsage(SeriesKey series, CapacityKind resource, SpaceUsage usage) {
-  /// All of an inventory.
+  /// Returns the capacity usage of an inventory's pools and volumes.
   public static List<CapacityUsage> of(Inventory inventory) {
     var all = new ArrayList<CapacityUsage>();
     for (var pool : inventory.pools()) {

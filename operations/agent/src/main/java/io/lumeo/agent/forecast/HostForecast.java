@@ -151,7 +151,7 @@ public record HostForecast(
     return resources;
   }
 
-  /// The outlook of one series.
+  /// The forecast of one series.
   public Optional<ForecastResult> outlook(String uuid, SeriesMetric used) {
     return Optional.ofNullable(outlooks.get(new SeriesKey(host, uuid, used)));
   }

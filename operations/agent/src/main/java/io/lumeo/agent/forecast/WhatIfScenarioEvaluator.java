@@ -109,7 +109,7 @@ public record WhatIfScenarioEvaluator(
         Integer.MAX_VALUE);
   }
 
-  /// `deleting 14 snapshots frees about 38 GiB, +21 days`.
+  /// Describes the effect of a scenario: `deleting 14 snapshots frees about 38 GiB, +21 days`.
   public static String text(WhatIfForecast whatIf) {
     var gained = whatIf.gained();
     return "%s frees about %s%s"

@@ -29,7 +29,7 @@ public record VolumeMigration(PolicySettings policy, MigrationSettings settings)
   private static final int MAX_STEM_LENGTH = 16;
   private static final String DEPARTED = "lumeo.departed=";
 
-  /// Empty for an ordinary policy.
+  /// Returns the migration that a policy defines; empty for an ordinary policy.
   public static Optional<VolumeMigration> of(PolicySettings policy) {
     return policy.migration().map(settings -> new VolumeMigration(policy, settings));
   }
@@ -69,8 +69,8 @@ public record VolumeMigration(PolicySettings policy, MigrationSettings settings)
     }
   }
 
-  /// The id of a new one. It ends with a random mark, so that nothing that an earlier migration of
-  /// the volume has left counts as its own.
+  /// Generates the id of a new migration. It ends with a random mark, so that nothing that an
+  /// earlier migration of the volume has left counts as its own.
   public static String newId(String volume, RandomGenerator random) {
     return "move-%s-%06x".formatted(stem(volume), random.nextInt(1 << (4 * MARK_LENGTH)));
   }

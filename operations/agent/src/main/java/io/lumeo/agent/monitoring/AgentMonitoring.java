@@ -138,7 +138,7 @@ public final class AgentMonitoring implements MonitoringListener {
     return state -> open(state, version);
   }
 
-  /// Makes the monitoring of an agent.
+  /// Creates the monitoring of an agent.
   ///
   /// @param version of this program
   /// @throws IOException if what it remembers cannot be read

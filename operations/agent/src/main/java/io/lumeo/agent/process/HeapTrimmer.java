@@ -22,7 +22,7 @@ public final class HeapTrimmer implements AutoCloseable {
     this.collector = collector;
   }
 
-  /// Watches this process.
+  /// Starts a thread that monitors and trims the heap of this process.
   ///
   /// @param interval the check interval
   public static HeapTrimmer start(Duration interval) {

@@ -35,7 +35,7 @@ public final class SystemdNotifier {
     return of(name -> Optional.ofNullable(System.getenv(name)), LocalCommandRunner.direct());
   }
 
-  /// No supervisor.
+  /// Returns a notifier for a process without a supervisor.
   public static SystemdNotifier none() {
     return of(_ -> Optional.empty(), LocalCommandRunner.direct());
   }

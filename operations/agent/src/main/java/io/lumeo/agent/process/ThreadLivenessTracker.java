@@ -22,7 +22,7 @@ public final class ThreadLivenessTracker {
     this.commandEndNanos = lastNanos;
   }
 
-  /// Does the thread's work.
+  /// Runs `work` with this as the calling thread's tracker.
   public void during(Runnable work) {
     ScopedValue.where(OWN, this).run(work);
   }

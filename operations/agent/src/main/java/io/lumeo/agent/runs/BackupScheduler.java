@@ -54,6 +54,8 @@ public final class BackupScheduler {
   private final Backoff attempts;
 
   private interface ScheduledTask {
+    /// Runs the task once.
+    ///
     /// @param round the number of earlier runs
     String run(long round) throws StorageSystemException, IOException;
   }
@@ -104,7 +106,7 @@ public final class BackupScheduler {
         .updateVanished(BackupDestination.catalog(context), inventory);
   }
 
-  /// Does what is due in one repository.
+  /// Runs the backup jobs that are due in one repository.
   ///
   /// @param inventory a recent inventory of the host
   /// @return when more is due

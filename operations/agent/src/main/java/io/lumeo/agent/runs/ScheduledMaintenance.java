@@ -27,7 +27,7 @@ public final class ScheduledMaintenance {
     this.context = context;
   }
 
-  /// Does what is due.
+  /// Runs the verifications and trims that are due.
   ///
   /// @return when the next is due
   /// @throws StorageSystemException if the host cannot be looked at; what is due stays due

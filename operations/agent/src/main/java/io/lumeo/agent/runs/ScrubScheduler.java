@@ -35,7 +35,7 @@ public final class ScrubScheduler {
     attempts = new Backoff(context.state().time(), Duration.ofHours(1));
   }
 
-  /// Does what is due.
+  /// Runs the scrubs that are due.
   ///
   /// @param inventory a recent inventory of the host
   /// @return when more is due

@@ -283,7 +283,7 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
     }
   }
 
-  /// Makes changes in the author's name.
+  /// Returns an applier that makes changes in the author's name.
   public SnapshotCopier.ChangeApplier applier() {
     return (system, change) -> changes.change(system, author, change);
   }

@@ -62,7 +62,8 @@ public record SnapshotCopyTarget(ManagedHost host, Inventory inventory, Pool poo
     return pools.stream().map(inventory::nameOf).collect(Collectors.joining(", "));
   }
 
-  /// What [#on] needs to find the pool again.
+  /// Returns the name by which [#on] finds the pool again; empty if the host has only one thin
+  /// pool.
   public Optional<String> poolName() {
     return inventory.pools().stream().filter(Pool::isThin).count() == 1
         ? Optional.empty()

@@ -56,7 +56,7 @@ public record SnapshotOperations(
         progress);
   }
 
-  /// Makes a new volume of a snapshot.
+  /// Creates a volume from a snapshot.
   ///
   /// @throws IOException if it cannot be recorded
   public JobActionResult createClone(

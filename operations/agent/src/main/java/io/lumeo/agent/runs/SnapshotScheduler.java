@@ -53,7 +53,7 @@ public final class SnapshotScheduler {
     this.trash = new TrashPurger(context);
   }
 
-  /// Does what is due.
+  /// Runs the policies that are due.
   ///
   /// @param policies all there are
   /// @return when the next is due

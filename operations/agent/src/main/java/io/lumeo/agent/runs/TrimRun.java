@@ -84,7 +84,7 @@ public record TrimRun(JobRunReport report) {
         .reduce(Long::sum);
   }
 
-  /// In one sentence.
+  /// Summarizes the run and the reclaimed bytes in one sentence.
   public String detail() {
     var bytes = reclaimedBytes();
     return bytes.isEmpty()

@@ -68,7 +68,7 @@ public final class VolumeSelection {
     return uuids;
   }
 
-  /// The facts of all snapshots that are not in the trash.
+  /// The retention attributes of all snapshots that are not in the trash.
   ///
   /// @param inspected the uuids of those that are being verified
   public static List<RetentionCandidate> snapshots(Inventory inventory, Set<String> inspected) {

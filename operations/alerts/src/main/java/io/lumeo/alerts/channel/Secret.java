@@ -33,7 +33,7 @@ public final class Secret {
     return other instanceof Secret secret && MessageDigest.isEqual(bytes(), secret.bytes());
   }
 
-  /// Constant, because a hash would leak information.
+  /// Returns a constant, because a hash would leak information.
   @Override
   public int hashCode() {
     return 0;

@@ -178,17 +178,17 @@ public enum Metric {
     return type;
   }
 
-  /// The labels that its series carry.
+  /// The labels of its series.
   public List<String> labels() {
     return labels.isEmpty() ? List.of() : List.of(labels.split(" "));
   }
 
-  /// One sentence.
+  /// The metric's description, in one sentence.
   public String help() {
     return help;
   }
 
-  /// A sample of it.
+  /// Creates a sample of this metric.
   public MetricSample of(Map<String, String> series, double value) {
     return MetricSample.of(id, series, value);
   }

@@ -46,7 +46,7 @@ public record MetricSample(
     return new MetricSample(metric, labels, other, because, subject, remedies);
   }
 
-  /// Whether it carries all of these labels with these values.
+  /// Whether it has all of these labels with these values.
   public boolean has(Map<String, String> wanted) {
     return labels.entrySet().containsAll(wanted.entrySet());
   }

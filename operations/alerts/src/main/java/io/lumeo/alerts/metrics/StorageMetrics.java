@@ -138,7 +138,8 @@ public final class StorageMetrics {
         .withSubject(pool.uuid());
   }
 
-  /// Says that a host was not checked yet, so that the alerts of earlier checks stay.
+  /// Returns the samples that mark a host as not yet checked, so that the alerts of earlier checks
+  /// stay.
   public static List<MetricSample> unchecked(String host) {
     return ProblemCode.alerts().stream()
         .filter(code -> BuiltInAlertRules.of(code).isChecked())

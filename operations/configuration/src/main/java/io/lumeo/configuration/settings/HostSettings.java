@@ -70,7 +70,7 @@ public record HostSettings(String name, Location location) {
     /// The address, for display.
     String displayAddress();
 
-    /// Equal for two locations of the same storage.
+    /// Returns a value that is equal for two locations of the same storage.
     default Object identity() {
       return displayAddress();
     }
@@ -189,7 +189,8 @@ public record HostSettings(String name, Location location) {
       return driver.mountDirectory(options);
     }
 
-    /// Omits the options, since only the driver knows which are confidential.
+    /// Returns the driver's kind. Omits the options, since only the driver knows which are
+    /// confidential.
     @Override
     public String displayAddress() {
       return driver.kind();

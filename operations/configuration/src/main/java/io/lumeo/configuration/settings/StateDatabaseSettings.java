@@ -23,7 +23,8 @@ public record StateDatabaseSettings(PostgresAddress address, Optional<SecretSour
               StateDatabaseSettings::parse)
           .asConfidential(); // may contain a password
 
-  /// Its keys are at the top level of the file.
+  /// Reads the database settings; empty if no database is configured. Its keys are at the top level
+  /// of the file.
   public static Optional<StateDatabaseSettings> of(ConfigValues top) {
     return top.find("database", PostgresAddress.class)
         .map(address -> new StateDatabaseSettings(address, top.secret("databasePassword")));

@@ -34,7 +34,7 @@ public record VolumeSelector(Glob host, Glob pool, Glob name, List<String> tags)
         && volumeTags.containsAll(tags);
   }
 
-  /// In one line: `db*:vg0/pg-* [production]`.
+  /// Formats the selector in one line: `db*:vg0/pg-* [production]`.
   @Override
   public String toString() {
     return "%s:%s/%s%s".formatted(host, pool, name, tags.isEmpty() ? "" : " " + tags);

@@ -15,7 +15,7 @@ public record ConfigError(String file, int line, int column, String path, String
     message = UrlCredentialMasker.mask(message);
   }
 
-  /// By file, then by position.
+  /// Orders errors by file, then by position.
   @Override
   public int compareTo(ConfigError other) {
     return java.util.Comparator.comparing(ConfigError::file)
@@ -25,7 +25,7 @@ public record ConfigError(String file, int line, int column, String path, String
         .compare(this, other);
   }
 
-  /// In the form that editors jump to: `lumeo.yaml:12:5: hosts[db1].kind: …`.
+  /// Formats the error so that editors can jump to it: `lumeo.yaml:12:5: hosts[db1].kind: …`.
   @Override
   public String toString() {
     return "%s:%d:%d: %s%s"

@@ -11,7 +11,7 @@ public sealed interface ConfigValueType<T>
   /// Parses the value at `path`. If it is invalid, reports at least one error and returns empty.
   Optional<T> read(YamlNode yaml, String path, ConfigParseContext context);
 
-  /// As JSON Schema. Sections are put into `definitions` and referred to.
+  /// Describes this type as JSON Schema. Sections are put into `definitions` and referred to.
   Map<String, Object> schema(Map<String, Object> definitions);
 
   /// Calls `mask` with each confidential value below `yaml`.

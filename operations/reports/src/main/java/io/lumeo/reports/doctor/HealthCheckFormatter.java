@@ -44,7 +44,7 @@ public final class HealthCheckFormatter {
     return lines;
   }
 
-  /// `CRITICAL`, `WARNING` or `NOTE`.
+  /// Returns the severity's label: `CRITICAL`, `WARNING` or `NOTE`.
   public static String level(Problem problem) {
     return problem.severity() == Severity.INFO ? "NOTE" : problem.severity().name();
   }

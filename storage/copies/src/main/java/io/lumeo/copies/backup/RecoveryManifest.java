@@ -67,7 +67,8 @@ public record RecoveryManifest(
       return VolumeAccessSettings.decode(tags.stream().filter(VolumeTags::isRestorable).toList());
     }
 
-    /// A copy without grants. Whoever knows the repository's password can put one into a backup.
+    /// Returns a copy without grants. Anyone who knows the repository's password can put one into a
+    /// backup.
     public VolumeProperties withoutGrants() {
       return new VolumeProperties(
           history,

@@ -37,7 +37,7 @@ public final class ResticIdList extends AbstractList<ResticId> implements Random
     return previous;
   }
 
-  /// The first page starts small, because most files have one blob.
+  /// Appends an ID. The first page starts small, because most files have one blob.
   @Override
   public boolean add(ResticId id) {
     if (size % PAGE_IDS == 0) {

@@ -117,6 +117,8 @@ public final class BlockDeviceRangeChannel implements VolumeRangeChannel {
   }
 
   private interface RangeAction {
+    /// Acts on one part of a range.
+    ///
     /// @param offset the offset in the volume
     /// @param done the bytes of the range that precede it
     void apply(long offset, long done, long lengthBytes) throws IOException;

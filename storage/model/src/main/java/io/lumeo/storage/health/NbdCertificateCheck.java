@@ -17,7 +17,8 @@ public final class NbdCertificateCheck {
 
   private NbdCertificateCheck() {}
 
-  /// One problem for each client, about its earliest grant.
+  /// Checks the expiry of client certificates, and reports at most one problem for each client,
+  /// about its earliest grant.
   public static List<Problem> ofClients(Inventory inventory) {
     var earliest = new TreeMap<String, Instant>();
     for (var volume : inventory.volumes()) {

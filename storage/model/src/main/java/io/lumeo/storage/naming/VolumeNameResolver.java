@@ -231,7 +231,7 @@ public final class VolumeNameResolver {
         system, inventory.pools().size() == 1 ? fullName(volume) : pathWithPool(volume));
   }
 
-  /// `vg0/home` or `vg0/home@monday`.
+  /// Returns the name qualified by its root pool: `vg0/home` or `vg0/home@monday`.
   public String pathWithPool(Volume volume) {
     return inventory
             .pool(volume.pool())
@@ -240,8 +240,8 @@ public final class VolumeNameResolver {
         + fullName(volume);
   }
 
-  /// `home` of `home@monday`, also for a copy. Empty for a volume, and for a snapshot of a deleted
-  /// one.
+  /// Returns the name of a snapshot's volume: `home` of `home@monday`, also for a copy. Empty for a
+  /// volume, and for a snapshot of a deleted one.
   public Optional<String> ownerName(Volume snapshot) {
     return snapshot.ref().ownerName(this::ref);
   }

@@ -99,8 +99,8 @@ public final class VolumeTags {
     return ORIGIN + uuid;
   }
 
-  /// Stores [io.lumeo.storage.Volume.Attributes#sequence] where the system has no counter of its
-  /// own.
+  /// The tag that stores [io.lumeo.storage.Volume.Attributes#sequence] where the system has no
+  /// counter of its own.
   public static String sequence(long number) {
     return SEQUENCE + number;
   }
@@ -128,7 +128,7 @@ public final class VolumeTags {
     return next;
   }
 
-  /// Marks the replacement that a rollback creates for the volume or snapshot with this uuid.
+  /// The tag of the replacement that a rollback creates for the volume or snapshot with this uuid.
   public static String identity(String uuid) {
     return IDENTITY + uuid;
   }

@@ -19,7 +19,7 @@ public record SizeDiff(SortedMap<String, Long> before, SortedMap<String, Long> a
     after = Collections.unmodifiableSortedMap(new TreeMap<>(after));
   }
 
-  /// Keeps only the entries that differ.
+  /// Compares two sets of sizes, and keeps only the entries that differ.
   public static SizeDiff between(
       SortedMap<String, Long> oldValues, SortedMap<String, Long> newValues) {
     var before = new TreeMap<>(oldValues);
