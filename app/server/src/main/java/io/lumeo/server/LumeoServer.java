@@ -9,6 +9,7 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.service.move.PoolDirectoryMove;
+import io.lumeo.service.move.ServedPoolMover;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.thin.volume.PoolFiles;
 import java.io.Closeable;
