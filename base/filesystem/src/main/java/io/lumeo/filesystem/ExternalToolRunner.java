@@ -1,6 +1,7 @@
 package io.lumeo.filesystem;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.commands.CommandRunner;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;

@@ -10,6 +10,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.lite.ProtoLiteUtils;
 import io.grpc.stub.ServerCalls;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.ProblemDescribingException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;

@@ -1,5 +1,6 @@
 package io.lumeo.host;
 
+import io.lumeo.filesystem.LuksKeyRegistry;
 import io.lumeo.storage.content.VolumeRange;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;

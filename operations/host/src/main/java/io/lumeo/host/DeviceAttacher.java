@@ -10,6 +10,7 @@ import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.filesystem.ExternalToolRunner;
 import io.lumeo.filesystem.FileSystemTools;
+import io.lumeo.filesystem.FrozenFileSystem;
 import io.lumeo.filesystem.SysfsBlockDevice;
 import io.lumeo.host.kernel.KernelDevices;
 import io.lumeo.host.kernel.LinuxKernelDevices;

@@ -1,5 +1,6 @@
 package io.lumeo.host;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.nbd.NbdControlRequest;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -3,6 +3,7 @@ package io.lumeo.storage;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.content.DataChecksums;
 import io.lumeo.storage.content.DataRepair;
 import io.lumeo.storage.content.MappedRange;
 import io.lumeo.storage.content.SnapshotDelta;

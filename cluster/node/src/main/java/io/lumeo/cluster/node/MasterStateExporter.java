@@ -2,6 +2,7 @@ package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.backup.MasterBackupContents;
+import io.lumeo.cluster.network.ConsensusProvider;
 import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.node.rocksdb.RocksDbStateMachine;
 import io.lumeo.cluster.node.rocksdb.RocksDbStore;

@@ -1,5 +1,6 @@
 package io.lumeo.nbd.client;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.block.linux.ChannelDescriptors;
 import io.lumeo.nbd.protocol.NbdChannel;
 import java.io.Closeable;

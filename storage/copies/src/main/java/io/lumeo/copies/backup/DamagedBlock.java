@@ -5,6 +5,7 @@ import static io.lumeo.common.text.UnitFormat.SECTOR_BYTES;
 import io.lumeo.common.Sha256;
 import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.content.DataChecksums;
+import io.lumeo.storage.content.MappedRange;
 import io.lumeo.storage.content.VolumeRange;
 import java.util.ArrayList;
 import java.util.Arrays;

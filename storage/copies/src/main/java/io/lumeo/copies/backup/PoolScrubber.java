@@ -12,6 +12,7 @@ import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.MappedRange;
 import io.lumeo.storage.content.VolumeRange;
 import java.util.ArrayList;
 import java.util.BitSet;

@@ -148,7 +148,7 @@ public final class SnapshotUploader {
   ///
   /// @param applier records the damage that is found in the source
   /// @throws Damaged if the snapshot's data is damaged
-  /// @throws Busy if the repository is locked exclusively
+  /// @throws StorageSystemException.Busy if the repository is locked exclusively
   public UploadResult upload(
       UploadOptions options, SnapshotCopier.ChangeApplier applier, ProgressMonitor progress)
       throws StorageSystemException {

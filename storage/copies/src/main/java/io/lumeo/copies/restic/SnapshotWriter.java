@@ -63,7 +63,7 @@ public final class SnapshotWriter implements AutoCloseable {
   /// Locks the repository and reads its index.
   ///
   /// @param progress signals cancellation
-  /// @throws Busy if the repository is locked exclusively
+  /// @throws StorageSystemException.Busy if the repository is locked exclusively
   public static SnapshotWriter open(ResticRepository repository, ProgressMonitor progress)
       throws StorageSystemException {
     var lock = RepositoryLock.shared(repository);

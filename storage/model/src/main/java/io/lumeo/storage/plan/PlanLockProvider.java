@@ -1,5 +1,6 @@
 package io.lumeo.storage.plan;
 
+import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 
 /// An [extension][StorageSystem#extension] of a driver whose plans are invalidated by any change in
