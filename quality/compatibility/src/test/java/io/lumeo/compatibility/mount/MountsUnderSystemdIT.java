@@ -232,9 +232,9 @@ class MountsUnderSystemdIT {
         open libvirt-qemu vol0
         if open libvirt-qemu private || runuser -u nobody -- test -x /var/lib/lumeo; then exit 1; fi
         ps -o supgrp= $(systemctl show --value -p MainPID lumeo-server) | grep -q libvirt
-        find /var/lib/lumeo -type f -exec runuser -u libvirt-qemu -- test -r {} ';' -printf '%P\\n'
+        find /var/lib/lumeo -type f,s -exec runuser -u libvirt-qemu -- test -r {} ';' -printf '%P\\n'
         """;
-    assertThat(shell(check).lines()).as("readable files").containsExactly("pool/server.json");
+    assertThat(shell(check).lines()).as("readable files").containsExactly("pool/nbd.sock");
     guest.powerOffWith("systemctl poweroff");
     guest = UserModeLinuxGuest.bootSystemd(List.of(disk));
     shell(check);
