@@ -89,7 +89,7 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
             status.actionRequired().getFirst().title(),
             status.actionRequired().getFirst().remedies())
         : new HealthStatus(
-            HealthStatus.State.DEGRADED, "%d extents are being repaired".formatted(degraded));
+            HealthStatus.State.DEGRADED, "repairing " + HumanFormat.count(degraded, "extent"));
   }
 
   /// Returns the problems with remedies targeted at this cluster. Per-volume problems are
@@ -213,16 +213,14 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
       add(
           ProblemCode.DATA_UNAVAILABLE,
           ClusterInventoryMapper.POOL,
-          "%d extents have no available replica; affected volumes: %s"
-              .formatted(healing.unavailable(), String.join(", ", healing.unreadableVolumes())),
+          "no replica of %s is available; affected volumes: %s".formatted(HumanFormat.count(healing.unavailable(), "extent"), String.join(", ", healing.unreadableVolumes())),
           "Start the datanodes that are down; do not remove them or wipe their disks.");
     }
     if (healing.degraded() > 0 && healing.copies().isEmpty() && !healing.waiting().isEmpty()) {
       add(
           ProblemCode.REPLICAS_MISSING,
           ClusterInventoryMapper.POOL,
-          "%d extents are under-replicated; %s"
-              .formatted(healing.degraded(), healing.waiting().getFirst().reason()),
+          "%s; %s".formatted(HumanFormat.count(healing.degraded(), "under-replicated extent"), healing.waiting().getFirst().reason()),
           "Bring a datanode back, or add one with free space.");
     }
     if (healing.damaged() > 0) {
