@@ -165,6 +165,9 @@ function Space({ volume, others }: Of & { others: number }) {
           />
         </>
       )}
+      {!volume.isSnapshot && volume.countedAt !== null && volume.snapshotsBytes !== 0 && (
+        <p>{volume.snapshotsBytes === null ? t.volumes.snapshotSpaceUnknown : t.volumes.snapshotsWouldFree(bytes(volume.snapshotsBytes))}</p>
+      )}
       {/* A write or a new snapshot changes the exclusive space. */}
       <ExclusiveSpaceStatus key={`${taken} ${others}`} volumes={[volume]}>
         {wouldFree(volume, t)}

@@ -122,6 +122,14 @@ export function Volumes({ volumes, isSnapshots = false, isPart = false }: Volume
     },
     { key: 'used', title: t.used, show: (each) => bytes(takenBytes(each)), by: takenBytes, isNumber: true, isExtra: true },
     { key: 'size', title: t.size, show: (each) => bytes(each.sizeBytes), by: (each) => each.sizeBytes, isNumber: true, isExtra: true },
+    !isSnapshots && {
+      key: 'snapshotSpace',
+      title: t.volumes.snapshotSpace,
+      show: (each) => bytes(each.snapshotsBytes),
+      by: (each) => each.snapshotsBytes ?? -1,
+      isNumber: true,
+      isExtra: true,
+    },
     { key: 'freed', title: t.volumes.freed, show: (each) => bytes(each.exclusiveBytes), by: (each) => each.exclusiveBytes ?? -1, isNumber: true },
   ];
   return (

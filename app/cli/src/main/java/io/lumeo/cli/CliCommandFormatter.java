@@ -115,7 +115,7 @@ public final class CliCommandFormatter implements RemedyCommandFormatter {
       case SHOW_CONFIG_HISTORY -> "config history";
       case IMPORT_CONFIG -> "config import";
       case COPY_SNAPSHOT -> "snapshot copy {name}";
-      case COMPARE_COPIES -> "snapshot compare {name}";
+      case COMPARE_COPIES -> "snapshot verify --copies {name}";
       case CREATE_REPOSITORY -> "backup init";
       case ADD_REPOSITORY -> "backup repository add";
       case TRUST_REPOSITORY -> "backup repository trust {repository}";

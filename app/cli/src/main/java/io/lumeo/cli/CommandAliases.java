@@ -61,6 +61,9 @@ final class CommandAliases {
       clone                              = volume clone
       trim                               = volume trim --schedule
       volume copy                        = snapshot copy
+      snapshot changes                   = snapshot diff --blocks --full
+      snapshot compare                   = snapshot verify --copies
+      snapshot restore --in-place        = snapshot rollback --as-restore
       retention                          = policy
       grow set --threshold {}            = --auto-extend-at {}
       grow set --step {}                 = --auto-extend-step {}

@@ -169,23 +169,75 @@ class CommandsTest {
   }
 
   @Test
+  void spaceThatOnlySnapshotsShareIsShownAndPredicted() throws Exception {
+    ok("volume", "create", "v", "8M");
+    fill("v", 32);
+    ok("snapshot", "create", "v@a");
+    ok("snapshot", "create", "v@b");
+    fill("v", 16);
+
+    assertThat(ok("volume", "list").out()).contains("SNAPSHOTS", "never");
+    assertThat(fields("volume", "show", "v")).containsEntry("snapshotsBytes", 1L << 20);
+    ok("volume", "list", "--exact");
+    assertThat(ok("volume", "list").out()).containsPattern("2 MiB +1 MiB +1 MiB ");
+    assertThat(would("snapshot", "delete", "a", "b", "-n").out())
+        .endsWith("purging the 2 snapshots from the trash would free 1 MiB\n");
+    fails(
+        2,
+        "deleting the 2 snapshots would free 1 MiB",
+        lumeo.run("snapshot", "delete", "a", "b", "--now"));
+
+    ok("snapshot", "delete", "a");
+    assertThat(would("snapshot", "delete", "b", "--now", "-n").out()).endsWith("would free 0 B\n");
+    assertThat(fields("volume", "show", "v")).containsEntry("snapshotsBytes", 1L << 20);
+    ok("volume", "clone", "b", "c");
+    assertThat(fields("volume", "show", "v")).containsEntry("snapshotsBytes", 0L);
+  }
+
+  @Test
+  void aDiffWithOneSnapshotComparesWithTheVolumeAndLeavesNothing() throws Exception {
+    ok("volume", "create", "v", "1M");
+    fill("v", 3);
+    ok("snapshot", "create", "v@s");
+    fill("v", 1);
+
+    assertThat(ok("snapshot", "diff", "--blocks", "v@latest", "-o", "csv").out())
+        .isEqualTo("offset,lengthBytes,kind\n0,65536,written\n");
+    assertThat(ok("snapshot", "list").out()).hasLineCount(2);
+    assertThat(json("trash", "list")).isEqualTo(List.of());
+  }
+
+  @Test
   void listsRangesToReadForBackup() throws Exception {
     ok("volume", "create", "v", "1M");
     ok("snapshot", "create", "v", "empty");
     fill("v", 2);
     ok("snapshot", "create", "v", "full");
 
-    assertThat(ok("snapshot", "changes", "full", "--since", "empty").out())
+    assertThat(ok("snapshot", "diff", "--blocks", "empty", "full").out())
         .isEqualTo("OFFSET   LENGTH  CHANGE\n     0  128 KiB  written\n");
-    assertThat(ok("snapshot", "changes", "empty", "--since", "full", "--output", "csv").out())
+    assertThat(
+            ok(
+                    "snapshot",
+                    "diff",
+                    "--blocks",
+                    "--full",
+                    "empty",
+                    "--since",
+                    "full",
+                    "--output",
+                    "csv")
+                .out())
         .isEqualTo("offset,lengthBytes,kind\n0,131072,emptied\n");
-    assertThat(ok("snapshot", "changes", "full").out()).contains("written");
+    assertThat(ok("snapshot", "diff", "--blocks", "--full", "full").out()).contains("written");
     fails(
         3,
         "v on " + directory + " is a volume, not a snapshot",
-        lumeo.run("snapshot", "changes", "v"));
+        lumeo.run("snapshot", "diff", "--blocks", "--full", "v"));
     fails(
-        3, "is a volume, not a snapshot", lumeo.run("snapshot", "changes", "full", "--since", "v"));
+        3,
+        "is a volume, not a snapshot",
+        lumeo.run("snapshot", "diff", "--blocks", "--full", "full", "--since", "v"));
   }
 
   @Test
@@ -553,7 +605,7 @@ class CommandsTest {
     ok("snapshot", "create", "v", "s");
 
     fails(2, "different systems", lumeo.run("snapshot", "rollback", "v", "--to", "b:v@s", "-y"));
-    fails(2, "different systems", lumeo.run("snapshot", "changes", "s", "--since", "b:s"));
+    fails(2, "different systems", lumeo.run("snapshot", "diff", "--blocks", "s", "b:s"));
   }
 
   @Test

@@ -117,7 +117,7 @@ class HostConfirmationTest {
     asks("snapshot rollback vg/home-snap");
     asks("snapshot rollback vg/home-snap --safety before");
     asks("volume delete vg/old --now");
-    asks("snapshot restore vg/home-snap --in-place");
+    asks("snapshot rollback --as-restore vg/home-snap");
     asks("snapshot prune gone");
     lumeo.ok("volume delete vg/old --yes --keep-for 1d");
     lumeo.now = lumeo.now.plus(Duration.ofDays(2));

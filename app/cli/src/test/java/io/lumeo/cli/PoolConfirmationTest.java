@@ -91,7 +91,6 @@ class PoolConfirmationTest {
           "pool list",
           "pool show",
           "pool status",
-          "snapshot changes",
           "snapshot list",
           "snapshot show",
           "trash list",

@@ -203,6 +203,11 @@ class RestServerTest extends RestServerTestBase {
             remote.exclusiveBytes(
                 Set.of(uuid("c"), "gone"), io.lumeo.common.ProgressMonitor.none()))
         .isEqualTo(Map.of(uuid("c"), 0L));
+    assertThat(
+            remote.freedBytes(
+                Map.of("both", Set.of(uuid("s"), uuid("safety")), "missing", Set.of("gone")),
+                io.lumeo.common.ProgressMonitor.none()))
+        .isEqualTo(Map.of("both", 0L));
     assertThat(remote.snapshotSpace(local.pool().uuid())).hasSize(2);
     assertThat(remote.delta(uuid("s"), null).written())
         .containsExactly(new VolumeRange(0, 64 << 10));

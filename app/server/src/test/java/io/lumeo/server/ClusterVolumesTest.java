@@ -274,6 +274,13 @@ class ClusterVolumesTest {
     cluster.write("db", 0, 2);
     awaitAllocated(6 * EXTENT + 3 * BLOCK);
 
+    var alone = Set.of(cluster.volume("monday").uuid());
+    assertThat(
+            cluster
+                .system()
+                .freedBytes(
+                    Map.of("one", alone, "several", Set.of("a", "b")), ProgressMonitor.none()))
+        .containsOnlyKeys("one");
     var explanation = cluster.system().explain(cluster.volume("monday").uuid());
     var clone =
         explanation.effects().stream()

@@ -39,12 +39,14 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -251,8 +253,16 @@ final class CephStorageSystem implements StorageSystem {
         locations.list(recentMap(), List.of(pool)).getFirst(), _ -> true, ProgressMonitor.none());
   }
 
-  /// Measures the images that have a matching snapshot.
   private List<ReclaimableSnapshotSpace> spaces(
+      RbdNamespaceListing listing, Predicate<RbdVolume> wanted, ProgressMonitor progress)
+      throws StorageSystemException {
+    return histories(listing, wanted, progress).stream()
+        .flatMap(it -> it.spaces().stream())
+        .toList();
+  }
+
+  /// Measures the images that have a matching snapshot.
+  private List<RbdObjectHistory> histories(
       RbdNamespaceListing listing, Predicate<RbdVolume> wanted, ProgressMonitor progress)
       throws StorageSystemException {
     var images =
@@ -262,17 +272,52 @@ final class CephStorageSystem implements StorageSystem {
             .map(listing::imageOf)
             .distinct()
             .toList();
-    var spaces = new ArrayList<ReclaimableSnapshotSpace>();
+    var histories = new ArrayList<RbdObjectHistory>();
     for (int i = 0; i < images.size(); i++) {
       var image = images.get(i);
       progress.report("count", i, images.size());
       if (listing.all().stream()
           .filter(it -> it.image().id().equals(image.key()))
           .allMatch(RbdVolume::isAddressable)) {
-        spaces.addAll(diffs.spaces(listing, image, progress));
+        histories.add(diffs.history(listing, image, progress));
       }
     }
-    return spaces;
+    return histories;
+  }
+
+  /// Ceph keeps the data of a snapshot while it has clones. The snapshots of a clone are not
+  /// measured, because `rbd diff` reports the parent's data as their own.
+  @Override
+  public Map<String, Long> freedBytes(Map<String, Set<String>> sets, ProgressMonitor progress)
+      throws StorageSystemException {
+    var listings = scan(false).listings();
+    var all = listings.stream().flatMap(listing -> listing.all().stream()).toList();
+    var parents = all.stream().map(it -> it.image().parent()).collect(Collectors.toSet());
+    var cloned =
+        all.stream()
+            .filter(it -> parents.contains(it.namespace().spec(it.path())))
+            .map(RbdVolume::uuid)
+            .collect(Collectors.toSet());
+    var bytes = new HashMap<String, Long>();
+    for (var set : sets.entrySet()) {
+      var uuids = set.getValue();
+      var unmeasured = new HashSet<>(uuids);
+      long freed = 0;
+      for (var listing : listings) {
+        for (var history :
+            histories(
+                listing,
+                it -> uuids.contains(it.uuid()) && it.image().parent().isEmpty(),
+                progress)) {
+          freed += history.freedBytes(uuid -> uuids.contains(uuid) && !cloned.contains(uuid));
+          history.spaces().forEach(space -> unmeasured.remove(space.snapshot()));
+        }
+      }
+      if (unmeasured.isEmpty()) {
+        bytes.put(set.getKey(), freed);
+      }
+    }
+    return bytes;
   }
 
   @Override

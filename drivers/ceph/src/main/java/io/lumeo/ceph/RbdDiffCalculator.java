@@ -1,7 +1,6 @@
 package io.lumeo.ceph;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Cancelled;
 import io.lumeo.storage.StorageSystemException.Unsupported;
@@ -10,7 +9,6 @@ import io.lumeo.storage.content.VolumeRange;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Compares snapshots with `rbd diff`, without transferring data.
@@ -110,10 +108,8 @@ record RbdDiffCalculator(CephClient client) {
             .formatted(range.spec()));
   }
 
-  /// Returns an upper bound, in full objects, of the space that removing each snapshot frees: the
-  /// data written both before and after it.
-  List<ReclaimableSnapshotSpace> spaces(
-      RbdNamespaceListing listing, RbdVolume image, ProgressMonitor progress)
+  /// Reads the objects that changed between the consecutive snapshots of an image.
+  RbdObjectHistory history(RbdNamespaceListing listing, RbdVolume image, ProgressMonitor progress)
       throws StorageSystemException {
     var line =
         new ArrayList<>(
@@ -121,9 +117,7 @@ record RbdDiffCalculator(CephClient client) {
                 .filter(it -> it.isSnapshot() && it.image().equals(image.image()))
                 .toList());
     line.add(image);
-    var spaces = new ArrayList<ReclaimableSnapshotSpace>();
-    List<VolumeRange> fresh = List.of();
-    List<VolumeRange> held = List.of();
+    var versions = new ArrayList<RbdObjectHistory.Version>();
     RbdVolume before = null;
     for (var item : line) {
       if (progress.isCancelled()) {
@@ -134,21 +128,9 @@ record RbdDiffCalculator(CephClient client) {
       changed.addAll(delta.emptied());
       changed.add(new VolumeRange(item.sizeBytes(), Long.MAX_VALUE - item.sizeBytes()));
       changed.sort(Comparator.comparingLong(VolumeRange::offset));
-      var kept = VolumeRange.subtract(held, changed);
-      if (before != null) {
-        spaces.add(
-            new ReclaimableSnapshotSpace(
-                before.uuid(),
-                VolumeRange.totalBytes(fresh)
-                    - VolumeRange.totalBytes(VolumeRange.subtract(fresh, changed)),
-                VolumeRange.totalBytes(held) - VolumeRange.totalBytes(kept)));
-      }
-      fresh = delta.written();
-      held =
-          VolumeRange.normalize(
-              Stream.concat(kept.stream(), fresh.stream()).toList(), item.sizeBytes());
+      versions.add(new RbdObjectHistory.Version(item.uuid(), delta.written(), changed));
       before = item;
     }
-    return spaces;
+    return new RbdObjectHistory(versions);
   }
 }

@@ -197,6 +197,12 @@ abstract class CephDriverContract {
             new ReclaimableSnapshotSpace(second, 0, 4 * MIB));
     assertThat(ceph.system().exclusiveBytes(Set.of(image, first), ProgressMonitor.none()))
         .isEqualTo(Map.of(image, 4 * MIB, first, 4 * MIB));
+    assertThat(
+            ceph.system()
+                .freedBytes(
+                    Map.of("both", Set.of(first, second), "missing", Set.of("gone")),
+                    ProgressMonitor.none()))
+        .isEqualTo(Map.of("both", 8 * MIB));
   }
 
   // --- copies

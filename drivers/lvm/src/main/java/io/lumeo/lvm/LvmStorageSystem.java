@@ -78,6 +78,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// The LVM driver: the [StorageSystem] of one host, local or over ssh.
@@ -234,10 +235,16 @@ public final class LvmStorageSystem implements StorageSystem {
   }
 
   @Override
-  public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
+  public Map<String, Long> freedBytes(Map<String, Set<String>> sets, ProgressMonitor progress)
       throws StorageSystemException {
     return new SnapshotSpaceReader(host, metadataSnapshots)
-        .exclusiveBytes(reader.readOutline(), volumes, progress);
+        .freedBytes(reader.readOutline(), sets, progress);
+  }
+
+  @Override
+  public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
+      throws StorageSystemException {
+    return freedBytes(volumes.stream().collect(Collectors.toMap(uuid -> uuid, Set::of)), progress);
   }
 
   private PlanId newId() {

@@ -45,12 +45,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -170,8 +174,9 @@ public final class PoolStorageSystem implements StorageSystem {
     return withPool(service -> {
       var state = readState(service);
       PoolChangeValidator.requirePool(state, pool);
-      var snapshots = state.volumes().stream().filter(ThinVolume::isSnapshot).toList();
-      return computeExclusiveBytes(service, state, snapshots, ProgressMonitor.none())
+      var snapshots =
+          state.volumes().stream().filter(ThinVolume::isSnapshot).map(state::uuid).toList();
+      return countFreed(service, state, eachAlone(snapshots), ProgressMonitor.none())
           .entrySet()
           .stream()
           .map(one -> new ReclaimableSnapshotSpace(one.getKey(), one.getValue(), one.getValue()))
@@ -182,35 +187,51 @@ public final class PoolStorageSystem implements StorageSystem {
   @Override
   public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
       throws StorageSystemException {
-    return withPool(pool -> {
-      var state = readState(pool);
-      var wanted = state.volumes().stream().filter(one -> volumes.contains(state.uuid(one)));
-      return computeExclusiveBytes(pool, state, wanted.toList(), progress);
-    });
+    return freedBytes(eachAlone(volumes), progress);
   }
 
-  private static Map<String, Long> computeExclusiveBytes(
-      PoolHandle pool, PoolState state, List<ThinVolume> volumes, ProgressMonitor progress)
+  @Override
+  public Map<String, Long> freedBytes(Map<String, Set<String>> sets, ProgressMonitor progress)
       throws StorageSystemException {
+    return withPool(pool -> countFreed(pool, readState(pool), sets, progress));
+  }
+
+  private static Map<String, Set<String>> eachAlone(Collection<String> uuids) {
+    var sets = new LinkedHashMap<String, Set<String>>();
+    uuids.forEach(uuid -> sets.put(uuid, Set.of(uuid)));
+    return sets;
+  }
+
+  private static Map<String, Long> countFreed(
+      PoolHandle pool, PoolState state, Map<String, Set<String>> sets, ProgressMonitor progress)
+      throws StorageSystemException {
+    var byUuid = new HashMap<String, ThinVolume>();
+    state.volumes().forEach(volume -> byUuid.put(state.uuid(volume), volume));
     var bytes = new LinkedHashMap<String, Long>();
-    for (var volume : volumes) {
+    for (var set : sets.entrySet()) {
+      if (!byUuid.keySet().containsAll(set.getValue())) {
+        continue;
+      }
+      var members =
+          set.getValue().stream().map(uuid -> Objects.requireNonNull(byUuid.get(uuid))).toList();
+      var ids = members.stream().map(ThinVolume::id).collect(Collectors.toSet());
+      var volume = members.getFirst();
       var action = "compute the exclusive space of '%s'".formatted(volume.name());
       io.lumeo.thin.PoolProgressMonitor engineProgress =
           (done, total) -> {
-            if (volumes.size() == 1) {
+            if (sets.size() == 1) {
               progress.report(action, done, total);
             }
             return !progress.isCancelled();
           };
-      progress.report(action, bytes.size(), volumes.size());
+      progress.report(action, bytes.size(), sets.size());
       if (progress.isCancelled()) {
         throw new StorageSystemException.Cancelled(
             "the space calculation was stopped before it reached volume '%s'"
                 .formatted(volume.name()));
       }
       try {
-        bytes.put(
-            state.uuid(volume), pool.volumes().usage(volume.id(), engineProgress).exclusiveBytes());
+        bytes.put(set.getKey(), pool.volumes().freedBytes(ids, engineProgress));
       } catch (StorageException.NotFound _) {
         // It was deleted since it was listed, and is left out.
       } catch (IOException e) {

@@ -6,6 +6,7 @@ import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.persistentdata.TransactionManager;
 import io.lumeo.thin.metadata.BlockMapping;
 import io.lumeo.thin.metadata.DataBlockSize;
+import io.lumeo.thin.metadata.ExclusiveBlockCounter;
 import io.lumeo.thin.metadata.PoolMetadata;
 import io.lumeo.thin.metadata.Superblock;
 import io.lumeo.thin.metadata.ThinDeviceState;
@@ -15,6 +16,7 @@ import java.io.InterruptedIOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
@@ -696,20 +698,36 @@ public final class ThinPool implements Closeable {
   /// @throws StorageException.NotFound if the device does not exist
   /// @throws InterruptedIOException if `progress` cancels the scan
   public ThinDeviceUsage usage(ThinDeviceId id, PoolProgressMonitor progress) throws IOException {
-    long highest = highestMappedBlock(id);
-    long exclusive = 0;
-    for (long begin = 0; begin <= highest; begin += USAGE_STEP_BLOCKS) {
-      reportProgress(progress, begin, highest + 1, "counting the blocks of thin device " + id);
-      long from = begin;
-      exclusive +=
-          underMetadataLock(
-              now -> now.countExclusive(now.device(id), from, from + USAGE_STEP_BLOCKS));
+    long exclusiveBytes = freedBytes(Set.of(id), progress);
+    long mappedBytes = details(id).mappedBlocks() * dataBlockBytes;
+    exclusiveBytes = Math.min(exclusiveBytes, mappedBytes);
+    return new ThinDeviceUsage(mappedBytes, exclusiveBytes, mappedBytes - exclusiveBytes);
+  }
+
+  /// Computes the data space that deleting all of these devices would free. Scans in steps so that
+  /// writes can continue; blocks that they unshare meanwhile may be missed.
+  ///
+  /// @throws StorageException.NotFound if a device does not exist
+  /// @throws InterruptedIOException if `progress` cancels the scan
+  public long freedBytes(Set<ThinDeviceId> ids, PoolProgressMonitor progress) throws IOException {
+    long end = 0;
+    for (var id : ids) {
+      end = Math.max(end, highestMappedBlock(id) + 1);
     }
-    progress.update(highest + 1, highest + 1);
-    long mapped = details(id).mappedBlocks();
-    exclusive = Math.min(exclusive, mapped);
-    return new ThinDeviceUsage(
-        mapped * dataBlockBytes, exclusive * dataBlockBytes, (mapped - exclusive) * dataBlockBytes);
+    long blocks = 0;
+    for (long begin = 0; begin < end; begin += USAGE_STEP_BLOCKS) {
+      var counter = new ExclusiveBlockCounter(ids.size(), begin, begin + USAGE_STEP_BLOCKS);
+      for (var id : ids) {
+        reportProgress(progress, begin, end, "counting the blocks of thin device " + id);
+        underMetadataLock(now -> {
+          now.countExclusive(now.device(id), counter);
+          return counter;
+        });
+      }
+      blocks += counter.count();
+    }
+    progress.update(end, end);
+    return blocks * dataBlockBytes;
   }
 
   /// Reports progress and checks for cancellation.

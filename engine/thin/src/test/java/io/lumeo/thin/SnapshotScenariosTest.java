@@ -17,8 +17,10 @@ import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -404,6 +406,40 @@ class SnapshotScenariosTest {
       assertHolds(snapshot, 0, 4 * BLOCK, 1);
       assertThatThrownBy(() -> scenario.pool().rollBack(new ThinDeviceId(0), new ThinDeviceId(9)))
           .isInstanceOf(StorageException.NotFound.class);
+    }
+  }
+
+  /// The writes span several leaves, and the boundary between two steps of the scan.
+  @SeededTest(seeds = 8)
+  void deletingASetFreesWhatWasPredicted(Random random) throws IOException {
+    try (var scenario = new ThinPoolFixture(4000, PoolOptions.DEFAULT.withZeroNewBlocks(false))) {
+      var pool = scenario.pool();
+      pool.createThin(new ThinDeviceId(0));
+      var ids = new ArrayList<>(List.of(0));
+      for (int next = 1; next < 20; next++) {
+        int origin = ids.get(random.nextInt(ids.size()));
+        try (var device = scenario.device(origin, 70_000)) {
+          long first = 65_000L + random.nextInt(600);
+          int blocks = next == 1 ? 700 : random.nextInt(3) * random.nextInt(40);
+          for (int i = 0; i < blocks; i++) {
+            device.write((first + i) * BLOCK, bytes(next, 512));
+          }
+        }
+        pool.createSnapshot(new ThinDeviceId(next), new ThinDeviceId(origin));
+        ids.add(next);
+      }
+      Collections.shuffle(ids, random);
+      while (!ids.isEmpty()) {
+        var chosen = ids.subList(0, 1 + random.nextInt(Math.min(8, ids.size())));
+        var set = chosen.stream().map(ThinDeviceId::new).collect(Collectors.toSet());
+        long before = scenario.usedBlocksAfterCommit();
+        long predicted = pool.freedBytes(set, PoolProgressMonitor.NONE);
+        for (var id : set) {
+          pool.delete(id);
+        }
+        assertThat(predicted).isEqualTo((before - scenario.usedBlocksAfterCommit()) * BLOCK);
+        chosen.clear();
+      }
     }
   }
 }

@@ -1,9 +1,13 @@
 package io.lumeo.agent;
 
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.ReclaimableSnapshotSpace;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
@@ -12,9 +16,14 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /// A cache of the space that deleting each volume of a pool would free. Computing it can take
 /// minutes, so listings show the cached values. It is one file per pool in the state directory, so
@@ -26,7 +35,66 @@ public record ExclusiveSizeCache(Map<String, Count> byUuid, Map<String, Long> ol
   private static final long MAX_FILE_BYTES = 64 << 20;
 
   /// The exclusive size of a volume and when it was measured.
-  public record Count(long exclusiveBytes, Instant countedAt) {}
+  ///
+  /// @param snapshotsBytes the space that deleting all its snapshots would free; null if unknown
+  public record Count(
+      long exclusiveBytes, Instant countedAt, @OmitIfNull @Nullable Long snapshotsBytes) {
+    public Count(long exclusiveBytes, Instant countedAt) {
+      this(exclusiveBytes, countedAt, null);
+    }
+
+    public Count withSnapshots(long bytes) {
+      return new Count(exclusiveBytes, countedAt, bytes);
+    }
+  }
+
+  /// The snapshots of each volume that has any, including those in the trash, by the volume's UUID.
+  public static Map<String, List<Volume>> snapshotsByVolume(Inventory inventory) {
+    var snapshots = new HashMap<String, List<Volume>>();
+    for (var volume : inventory.volumes()) {
+      var origin = volume.origin();
+      if (volume.isSnapshot() && origin != null) {
+        snapshots.computeIfAbsent(origin, _ -> new ArrayList<>()).add(volume);
+      }
+    }
+    inventory.volumes().stream()
+        .filter(Volume::isSnapshot)
+        .map(Volume::uuid)
+        .forEach(snapshots::remove);
+    return snapshots;
+  }
+
+  /// Measures the snapshots of the counted volumes, and returns the counts with the results.
+  ///
+  /// @param warnings receives a failure, after which the space of the snapshots is unknown
+  /// @throws StorageSystemException.Cancelled if `progress` is cancelled
+  public static Map<String, Count> measureSnapshots(
+      Map<String, Count> counts,
+      StorageSystem system,
+      Inventory inventory,
+      ProgressMonitor progress,
+      Consumer<String> warnings)
+      throws StorageSystemException.Cancelled {
+    var sets = new HashMap<String, Set<String>>();
+    snapshotsByVolume(inventory)
+        .forEach((uuid, snapshots) ->
+            sets.put(uuid, snapshots.stream().map(Volume::uuid).collect(Collectors.toSet())));
+    sets.keySet().retainAll(counts.keySet());
+    var measured = new HashMap<>(counts);
+    try {
+      if (!sets.isEmpty()) {
+        system
+            .freedBytes(sets, progress)
+            .forEach((uuid, bytes) ->
+                measured.computeIfPresent(uuid, (_, count) -> count.withSnapshots(bytes)));
+      }
+    } catch (StorageSystemException.Cancelled cancelled) {
+      throw cancelled;
+    } catch (StorageSystemException failure) {
+      warnings.accept("cannot compute the space used by snapshots: " + failure.getMessage());
+    }
+    return measured;
+  }
 
   /// Converts sizes that were measured at one moment to counts, by UUID.
   public static Map<String, Count> at(Map<String, Long> bytesByUuid, Instant moment) {

@@ -102,8 +102,7 @@ record FileSystemChangeExecutor(
     }
     if (status.fileSystem() != null && change.fileSystem() != Change.FileSystemResize.LEAVE) {
       return plan.withWarning(
-          "the file system keeps its size until its next mount: "
-              + growthObstacle().orElseThrow());
+          "the file system keeps its size until its next mount: " + growthObstacle().orElseThrow());
     }
     return deviceObstacle()
         .map(reason -> plan.withWarning("%s keeps its size: %s".formatted(status.device(), reason)))

@@ -1,5 +1,6 @@
 package io.lumeo.service;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.SnapshotSelector;
@@ -31,6 +32,19 @@ public record VolumeLookup(StorageAddress address, Kind kind) {
 
   public static VolumeLookup bySyntax(StorageAddress address) {
     return new VolumeLookup(address, Kind.BY_SYNTAX);
+  }
+
+  /// Checks an address that will be resolved on the system of the first, which may have a different
+  /// object with the same name.
+  ///
+  /// @throws StorageException.InvalidArgument if it names another system
+  public static void requireSameSystem(StorageAddress first, StorageAddress second)
+      throws StorageException {
+    if (!second.system().isEmpty() && !second.system().equals(first.system())) {
+      throw new StorageException.InvalidArgument(
+          "'%s' and '%s' name different systems; name the system in the first address"
+              .formatted(first, second));
+    }
   }
 
   public String system() {

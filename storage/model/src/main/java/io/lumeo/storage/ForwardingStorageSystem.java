@@ -111,6 +111,12 @@ public abstract class ForwardingStorageSystem implements StorageSystem {
   }
 
   @Override
+  public Map<String, Long> freedBytes(Map<String, Set<String>> sets, ProgressMonitor progress)
+      throws StorageSystemException {
+    return forward(target -> target.freedBytes(sets, progress));
+  }
+
+  @Override
   public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
       throws StorageSystemException {
     return forward(target -> target.exclusiveBytes(volumes, progress));

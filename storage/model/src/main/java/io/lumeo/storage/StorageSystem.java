@@ -137,6 +137,18 @@ public interface StorageSystem {
     return Map.of();
   }
 
+  /// Measures the space that deleting a set of snapshots would free, for several sets. That
+  /// includes the blocks that its members share only with each other, and excludes those that a
+  /// volume, a clone or anything else in the trash still uses. Read-only; can take minutes.
+  ///
+  /// @param sets disjoint, non-empty sets of UUIDs, by any key
+  /// @return bytes by key, omitting sets that cannot be measured or have a missing member
+  /// @throws StorageSystemException if the mappings cannot be read or `progress` is cancelled
+  default Map<String, Long> freedBytes(Map<String, Set<String>> sets, ProgressMonitor progress)
+      throws StorageSystemException {
+    return Map.of();
+  }
+
   /// Breaks down the space usage of a volume or snapshot. Read-only.
   ///
   /// @param volume its UUID

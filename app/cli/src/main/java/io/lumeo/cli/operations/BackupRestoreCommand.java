@@ -69,7 +69,8 @@ final class BackupRestoreCommand implements Callable<Integer> {
   @Option(
       names = "--file",
       paramLabel = "PATH",
-      description = "Restore only this file or directory of the volume; requires root.")
+      description =
+          "Restore only this file or directory, by its path in the volume or under its mount point; requires root.")
   private @Nullable String file;
 
   @Option(
@@ -192,7 +193,8 @@ final class BackupRestoreCommand implements Callable<Integer> {
           "The volume's name is in use, so no volume was created. Next:",
           List.of(
               restore + " --to NAME # as a new volume",
-              restore + " --in-place # over the present content"));
+              "lumeo snapshot rollback %s # over the present content"
+                  .formatted(report.snapshot().quoted())));
     }
     return code;
   }

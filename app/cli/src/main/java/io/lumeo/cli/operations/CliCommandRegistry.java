@@ -65,7 +65,7 @@ public final class CliCommandRegistry {
             () -> new AutoExtendCommands(session)),
         new SubcommandDefinition(
             "snapshot verify",
-            "Verify that a snapshot is readable.",
+            "Verify that a snapshot is readable, or that its copies match it.",
             () -> new SnapshotVerifyCommand(session)),
         new SubcommandDefinition(
             "snapshot restore",
@@ -75,10 +75,6 @@ public final class CliCommandRegistry {
             "snapshot copy",
             "Copy a snapshot or volume incrementally to another pool or system.",
             () -> new SnapshotCopyCommand(session)),
-        new SubcommandDefinition(
-            "snapshot compare",
-            "Compare copies with their source snapshots, reading all data.",
-            () -> new SnapshotCompareCommand(session)),
         new SubcommandDefinition(
             "migration",
             "Move a volume to another pool or system while it is in use.",
@@ -105,7 +101,7 @@ public final class CliCommandRegistry {
             () -> new RepositoryCommands(session)),
         new SubcommandDefinition(
             "snapshot diff",
-            "List the files that differ between two snapshots or backups.",
+            "List the files or blocks that changed since a snapshot or backup.",
             () -> new SnapshotDiffCommand(session)),
         new SubcommandDefinition(
             "snapshot hold",

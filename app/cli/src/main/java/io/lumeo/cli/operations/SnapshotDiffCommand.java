@@ -1,34 +1,69 @@
 package io.lumeo.cli.operations;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
+import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.cli.StorageSystemOptions;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.service.backup.SnapshotDiffService;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.ChangedExtent;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo snapshot diff`: the files that differ between two snapshots or backups.
+/// `lumeo snapshot diff`: the files or blocks that differ between snapshots, backups or volumes.
 @Command(
     name = "diff",
     footer = {
       "",
-      "Each line starts with + (added), M (changed) or - (deleted). Files are compared by their metadata, not their content. Requires root."
+      "Each line starts with + (added), M (changed) or - (deleted). Files are compared by their metadata, not their content. Requires root.",
+      "",
+      "--blocks compares the mappings of two thin snapshots on one system. 'written' ranges have new data; 'emptied' ranges read as zeroes.",
+      "",
+      "A volume is compared through a temporary snapshot, so it must be thin."
     })
 final class SnapshotDiffCommand implements Callable<Integer> {
-  private static final String ADDRESS = "[SYSTEM:][POOL/]VOLUME@SNAPSHOT, or REPOSITORY:BACKUP.";
+  private static final List<Column<ChangedExtent>> RANGES =
+      List.of(
+          Column.number("OFFSET", ChangedExtent::offset),
+          Column.number("LENGTH", range -> ByteSize.format(range.lengthBytes())),
+          Column.text("CHANGE", range -> JsonRecordMapper.enumName(range.kind())));
 
   private final CliSession session;
 
-  @Parameters(index = "0", paramLabel = "FROM", description = ADDRESS)
+  @Parameters(
+      index = "0",
+      paramLabel = "FROM",
+      description = "[SYSTEM:][POOL/]VOLUME@SNAPSHOT, or REPOSITORY:BACKUP.")
   private StorageAddress from = new StorageAddress("", "");
 
-  @Parameters(index = "1", paramLabel = "TO", description = ADDRESS)
-  private StorageAddress to = new StorageAddress("", "");
+  @Parameters(
+      index = "1",
+      arity = "0..1",
+      paramLabel = "TO",
+      description = "A snapshot, backup or volume (default: the snapshot's volume).")
+  private @Nullable StorageAddress to;
+
+  @Option(names = "--blocks", description = "List changed byte ranges instead of files.")
+  private boolean blocks;
+
+  @Option(
+      names = "--full",
+      description = "With --blocks: list all ranges of one snapshot that have data.")
+  private boolean full;
+
+  /// Replaces the empty base of `--full`, for the released spelling `snapshot changes`.
+  @Option(names = "--since", hidden = true, paramLabel = "OLDER", description = "Base snapshot.")
+  private @Nullable StorageAddress since;
 
   @Mixin private StorageSystemOptions options = new StorageSystemOptions();
   @Mixin private PasswordOptions password = new PasswordOptions();
@@ -39,11 +74,22 @@ final class SnapshotDiffCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws StorageSystemException, IOException {
-    var changes =
+    if (full && (!blocks || to != null)) {
+      throw new StorageException.InvalidArgument("--full requires --blocks and only one snapshot");
+    }
+    if (since != null && !full) {
+      throw new StorageException.InvalidArgument(
+          "specify the older snapshot first, without --since");
+    }
+    var diffs =
         new SnapshotDiffService(
-                session.context(options), password.passwordFile, password.passwordCommand)
-            .diff(from, to);
+            session.context(options), password.passwordFile, password.passwordCommand);
     var printer = session.printer(options);
+    if (blocks) {
+      printer.list(full ? diffs.blocksOf(from, since) : diffs.blocks(from, to), RANGES);
+      return ExitCode.OK.code();
+    }
+    var changes = diffs.files(from, to);
     printer.document(
         changes,
         () -> changes.forEach(file -> printer.line(sign(file.change()) + " " + file.path())));

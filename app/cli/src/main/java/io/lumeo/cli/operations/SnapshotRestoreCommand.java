@@ -11,14 +11,14 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/// `lumeo snapshot restore`: single files, a new volume, or the volume in place.
+/// `lumeo snapshot restore`: single files, or a new volume.
 @Command(
     name = "restore",
     footer = {
       "",
+      "PATH starts at the root of the volume, or is a path under its current mount point.",
       "Restoring files requires root, and never overwrites a file.",
-      "--in-place first saves the volume's current content in a safety snapshot. A volume"
-          + " that is in use is refused, or on LVM rolled back at its next activation."
+      "To replace the content of the volume, use 'lumeo snapshot rollback'."
     })
 final class SnapshotRestoreCommand extends AbstractSnapshotCommand {
 
@@ -41,16 +41,10 @@ final class SnapshotRestoreCommand extends AbstractSnapshotCommand {
       description = "With --file: keep setuid and setgid bits, file capabilities and device nodes.")
   private boolean keepPrivileges;
 
-  @Option(names = "--in-place", description = "Roll the volume back to the snapshot.")
-  private boolean inPlace;
-
-  @Option(
-      names = "--keep",
-      description = "With --in-place, keep the snapshot after the rollback (thin only).")
-  private boolean keep;
-
+  /// Nothing here needs confirmation, but released scripts may pass it.
   @Option(
       names = {"-y", "--yes"},
+      hidden = true,
       description = "Do not ask for confirmation.")
   private boolean yes;
 
@@ -65,18 +59,18 @@ final class SnapshotRestoreCommand extends AbstractSnapshotCommand {
     if (!files.isEmpty()) {
       return print(restores.files(address(), files, to, keepPrivileges));
     }
-    return print(
-        to == null ? restores.inPlace(address(), keep) : restores.toNewVolume(address(), to));
+    if (to == null) {
+      throw new StorageException.InvalidArgument(
+          "specify --file PATH or --to NAME (a new volume), or use 'lumeo snapshot rollback'");
+    }
+    return print(restores.toNewVolume(address(), to));
   }
 
   private void check() throws StorageException {
     if (keepPrivileges && files.isEmpty()) {
       throw new StorageException.InvalidArgument("--keep-privileges requires --file");
     }
-    if (inPlace == (to != null || !files.isEmpty())) {
-      throw new StorageException.InvalidArgument(
-          "specify one of --file PATH, --to NAME (a new volume) or --in-place");
-    }
+
     if (files.isEmpty() && to != null && to.contains("/")) {
       throw new StorageException.InvalidArgument(
           "%s is not a volume name; to restore files into a directory, add --file PATH"

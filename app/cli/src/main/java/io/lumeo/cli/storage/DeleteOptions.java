@@ -32,6 +32,14 @@ final class DeleteOptions extends DestructiveChangeOptions {
       throw new StorageException.InvalidArgument("specify either --now or --keep-for");
     }
     var trash = new TrashService(session.context(this));
-    return session.print(this, now ? trash.delete(refs) : trash.trash(refs, keepFor));
+    var report = now ? trash.delete(refs) : trash.trash(refs, keepFor);
+    int code = session.print(this, report);
+    if (isDryRun() && output().isHumanReadable()) {
+      var printer = session.printer(this);
+      trash
+          .describeFreedSpace(refs.getFirst().system(), report)
+          .ifPresent(line -> printer.document(line, () -> printer.line(line)));
+    }
+    return code;
   }
 }

@@ -1,21 +1,17 @@
 package io.lumeo.cli.storage;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.CliChangeOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.DestructiveChangeOptions;
-import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.cli.TagOptions;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.snapshot.RollbackSpec;
 import io.lumeo.service.snapshot.SnapshotService;
 import io.lumeo.service.snapshot.SnapshotSpec;
 import io.lumeo.service.volume.VolumeService;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.content.ChangedExtent;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
@@ -31,11 +27,6 @@ import picocli.CommandLine.Parameters;
 
 @Command(name = "snapshot", synopsisSubcommandLabel = "COMMAND", addMethodSubcommands = false)
 final class SnapshotCommands {
-  private static final List<Column<ChangedExtent>> CHANGES =
-      List.of(
-          Column.number("OFFSET", ChangedExtent::offset),
-          Column.number("LENGTH", range -> ByteSize.format(range.lengthBytes())),
-          Column.text("CHANGE", range -> JsonRecordMapper.enumName(range.kind())));
 
   private final CliSession session;
 
@@ -139,40 +130,6 @@ final class SnapshotCommands {
     new VolumeListPrinter(session, options).show(VolumeLookup.snapshot(address));
   }
 
-  @Command(
-      name = "changes",
-      description = {
-        "List the ranges that changed since an earlier snapshot.",
-        "'written' ranges have new data; 'emptied' ranges read as zeroes."
-      })
-  void changes(
-      @Mixin StorageSystemOptions options,
-      @Parameters(paramLabel = "SNAPSHOT", description = StorageCommandRegistry.SNAPSHOT)
-          StorageAddress address,
-      @Option(
-              names = "--since",
-              paramLabel = "OLDER",
-              description = "Base snapshot (default: list all mapped ranges).")
-          @Nullable StorageAddress since)
-      throws StorageSystemException, IOException {
-    requireSameSystem(address, since);
-    var changes =
-        new SnapshotService(session.context(options))
-            .changes(address, since == null ? null : since.path());
-    session.printer(options).list(changes, CHANGES);
-  }
-
-  /// The second address is resolved on the first one's system, which may have a different object
-  /// with the same name.
-  private static void requireSameSystem(StorageAddress first, @Nullable StorageAddress second)
-      throws StorageException {
-    if (second != null && !second.system().isEmpty() && !second.system().equals(first.system())) {
-      throw new StorageException.InvalidArgument(
-          "'%s' and '%s' name different systems; name the system in the first address"
-              .formatted(first, second));
-    }
-  }
-
   @Command(name = "rename", description = "Rename a snapshot.")
   int rename(
       @Mixin CliChangeOptions options,
@@ -219,9 +176,31 @@ final class SnapshotCommands {
       @Option(
               names = "--consume",
               description = "Remove the snapshot as part of the rollback, as an LVM merge does.")
-          boolean consume)
+          boolean consume,
+      // These two serve the released spelling 'snapshot restore --in-place'.
+      @Option(
+              names = "--as-restore",
+              hidden = true,
+              description = "Consume the snapshot, and print the result as a restore does.")
+          boolean asRestore,
+      @Option(
+              names = "--keep",
+              hidden = true,
+              description = "With --as-restore: keep the snapshot.")
+          boolean keep)
       throws StorageSystemException, IOException {
-    requireSameSystem(address, to);
+    if (asRestore ? to != null || safetyName != null || noSafety || consume : keep && consume) {
+      throw new StorageException.InvalidArgument(
+          "these options conflict; see 'lumeo snapshot rollback --help'");
+    }
+    if (asRestore) {
+      return session.print(
+          options,
+          new SnapshotService(session.context(options)).rollBackAsRestore(address, keep).results());
+    }
+    if (to != null) {
+      VolumeLookup.requireSameSystem(address, to);
+    }
     if (noSafety && safetyName != null) {
       throw new StorageException.InvalidArgument("specify either --safety or --no-safety");
     }
@@ -250,7 +229,7 @@ final class SnapshotCommands {
       name = "delete",
       description = {
         "Move snapshots to the trash, or delete them with --now.",
-        "Snapshots in the trash still use space. Alias: rm."
+        "Snapshots in the trash still use space; --dry-run shows how much. Alias: rm."
       })
   int delete(
       @Mixin DeleteOptions options,

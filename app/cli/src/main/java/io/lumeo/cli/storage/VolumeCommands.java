@@ -152,6 +152,7 @@ final class VolumeCommands {
       name = "list",
       description = {
         "List the volumes and clones of all systems.",
+        "SNAPSHOTS is the space that deleting all snapshots of the volume would free.",
         "The FREES column shows the space that permanent deletion would free. The COUNTED"
             + " column shows when that value was calculated."
       })

@@ -22,11 +22,15 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Prints volumes and snapshots, with what deleting each would free.
 final class VolumeListPrinter {
+  /// The index of the column that follows `FREES`.
+  private static final int AFTER_FREES = 5;
+
   private final CliSession session;
   private final StorageSystemOptions options;
 
@@ -66,12 +70,29 @@ final class VolumeListPrinter {
               columns(
                   Column.text("CREATED", row -> seconds(row.createdAt())),
                   Column.text("TAGS", row -> String.join(",", tagsAndHolders(row)))));
+      if (rows.stream()
+          .anyMatch(row ->
+              isVolume(row)
+                  && (listed.snapshotCount() > 0
+                      || Objects.requireNonNullElse(row.snapshotsBytes(), 0L) > 0))) {
+        columns.add(AFTER_FREES, Column.number("SNAPSHOTS", this::snapshotSpace));
+      }
       if (rows.stream().anyMatch(row -> !row.mountPoints().isEmpty())) {
         columns.add(Column.number("FS USE", VolumeListPrinter::fileSystemUse));
         columns.add(Column.text("MOUNTED ON", VolumeListPrinter::mount));
       }
       printer.list(rows, columns);
     }
+  }
+
+  private static boolean isVolume(VolumeListRow row) {
+    return row.kind().equals("volume") || row.kind().equals("clone");
+  }
+
+  private @Nullable String snapshotSpace(VolumeListRow row) {
+    return isVolume(row) && row.snapshotsBytes() == null && row.countedAt() != null
+        ? "unknown"
+        : size(row.snapshotsBytes());
   }
 
   /// Rounds up, as `df` does.

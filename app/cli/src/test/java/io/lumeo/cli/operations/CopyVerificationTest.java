@@ -47,12 +47,13 @@ class CopyVerificationTest {
   @Test
   void aComparisonFindsDamageThatCopiesShareAndTheNextCopyIsClean() throws IOException {
     lumeo.ok("snapshot create photos@tuesday");
-    lumeo.fails(3, "no complete copy of photos@tuesday", "snapshot compare tuesday " + backup);
+    lumeo.fails(
+        3, "no complete copy of photos@tuesday", "snapshot verify --copies tuesday " + backup);
     lumeo.ok("snapshot copy tuesday " + backup);
-    assertThat(lumeo.ok("snapshot compare photos " + backup)).contains("2 compared");
+    assertThat(lumeo.ok("snapshot verify --copies photos " + backup)).contains("2 compared");
     Files.write(backup.resolve("pool.data"), new byte[] {1}, StandardOpenOption.WRITE);
 
-    lumeo.fails(14, "pool/monday, pool/tuesday", "snapshot compare tuesday " + backup);
+    lumeo.fails(14, "pool/monday, pool/tuesday", "snapshot verify --copies tuesday " + backup);
 
     assertThat(lumeo.ok("snapshot list --dir " + backup)).containsPattern("monday +diverged");
     assertThat(lumeo.run("clone", "monday", "rescued", "--dir", backup.toString()).err())
@@ -61,7 +62,7 @@ class CopyVerificationTest {
         .contains("64 KiB transferred, a full copy");
     assertThat(lumeo.ok("snapshot show photos@latest --dir " + backup)).contains("tuesday.2");
     lumeo.ok("snapshot delete monday tuesday --dir " + backup);
-    assertThat(lumeo.ok("snapshot compare photos " + backup)).contains("1 compared");
+    assertThat(lumeo.ok("snapshot verify --copies photos " + backup)).contains("1 compared");
   }
 
   @Test

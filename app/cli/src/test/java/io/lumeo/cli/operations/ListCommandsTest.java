@@ -117,12 +117,16 @@ class ListCommandsTest {
 
   @Test
   void reclaimableSpaceIsComputedOnDemandAndShownWithAge() {
-    assertThat(lumeo.ok("volume list")).containsPattern("photos +volume +1 GiB +192 KiB +- +never");
-    assertThat(lumeo.ok("volume list photos --exact")).containsPattern("192 KiB +64 KiB +now");
+    assertThat(lumeo.ok("volume list"))
+        .containsPattern("photos +volume +1 GiB +192 KiB +- +- +never");
+    assertThat(lumeo.ok("volume list photos --exact"))
+        .containsPattern("192 KiB +64 KiB +64 KiB +now");
     lumeo.now = lumeo.now.plusSeconds(20);
-    assertThat(lumeo.ok("volume list")).containsPattern("photos .* 192 KiB +64 KiB +<1 min ago");
+    assertThat(lumeo.ok("volume list"))
+        .containsPattern("photos .* 192 KiB +64 KiB +64 KiB +<1 min ago");
     lumeo.now = lumeo.now.plus(Duration.ofHours(3));
-    assertThat(lumeo.ok("volume list")).containsPattern("photos .* 192 KiB +64 KiB +3 h ago");
+    assertThat(lumeo.ok("volume list"))
+        .containsPattern("photos .* 192 KiB +64 KiB +64 KiB +3 h ago");
   }
 
   @Test

@@ -299,7 +299,7 @@ class NativePoolOperationsTest {
   void restoringInPlaceAsksFirst() {
     lumeo.ok("snapshot create images:web@old");
 
-    lumeo.fails(2, "consume the snapshot", "snapshot restore images:web@old --in-place");
+    lumeo.fails(2, "consume the snapshot", "snapshot rollback images:web@old --consume");
   }
 
   @Test

@@ -451,14 +451,15 @@ class OperationsCommandsTest {
 
   @Test
   void aSnapshotIsRestoredInPlaceOrToANewVolume() throws IOException {
-    lumeo.fails(2, "specify one of --file", "snapshot restore vg/home-snap");
+    lumeo.fails(2, "specify --file", "snapshot restore vg/home-snap");
     lumeo.fails(2, "add --file", "snapshot restore vg/home-snap --to ./directory");
-    lumeo.fails(2, "use --yes", "snapshot restore vg/home-snap --in-place");
-    assertThat(lumeo.ok("snapshot restore vg/home-snap --in-place --dry-run"))
+    lumeo.fails(2, "use --yes", "snapshot rollback --as-restore vg/home-snap");
+    assertThat(lumeo.ok("snapshot rollback --as-restore vg/home-snap --dry-run"))
         .containsPattern("here +vg/home@home-snap +dry-run +");
     assertThat(lumeo.ok("snapshot restore vg/home-snap --to again")).contains("done");
     assertThat(host.find("again")).isPresent();
-    assertThat(lumeo.ok("snapshot restore vg/home-snap --in-place --keep --yes")).contains("done");
+    assertThat(lumeo.ok("snapshot rollback --as-restore vg/home-snap --keep --yes"))
+        .contains("done");
     assertThat(host.shape()).contains("home-before-restore-20260301T120000Z");
     assertThat(verbs()).contains("volume.rollback done", "snapshot.clone done");
   }
@@ -726,7 +727,7 @@ class OperationsCommandsTest {
     var made =
         Pattern.compile("lumeo-vm-100-x\\S+x-disk-0-guests-20260301T120000Z").matcher(host.shape());
     assertThat(made.find()).as(host.shape()).isTrue();
-    lumeo.ok("snapshot restore vg/%s --in-place --keep --yes".formatted(made.group()));
+    lumeo.ok("snapshot rollback vg/%s --yes".formatted(made.group()));
     assertThat(host.shape()).containsPattern("lumeo-vm-100-x\\S+-before-restore-20260301T120000Z");
   }
 

@@ -29,6 +29,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -207,9 +208,13 @@ record StorageSystemEndpoints(StorageSystemRegistry systems) implements Endpoint
   }
 
   private ApiResponse count(RequestContext call) throws StorageSystemException, IOException {
-    var wanted = call.body(UsageRequest.class).volumes();
+    var wanted = call.body(UsageRequest.class);
+    var system = call.pathParam("system");
+    var sets = wanted.sets();
     return ApiResponse.ok(
-        new UsageView(lister(call).exclusiveBytes(call.pathParam("system"), wanted)));
+        sets == null
+            ? new UsageView(lister(call).exclusiveBytes(system, wanted.volumes()), null)
+            : new UsageView(Map.of(), lister(call).freedBytes(system, sets)));
   }
 
   // --- snapshot differences

@@ -39,7 +39,9 @@ import org.jspecify.annotations.Nullable;
 /// @param quotaBytes the limit on its pool usage, or null
 /// @param externalOrigin the file that backs unwritten blocks, or null
 /// @param exclusiveBytes the space that deleting it alone would free, as last computed; or null
-/// @param countedAt when that was computed, or null
+/// @param snapshotsBytes the space that deleting all its snapshots would free, including those in
+///   the trash; null for a snapshot, or if unknown
+/// @param countedAt when those were computed, or null
 /// @param healthReason the problem, or empty
 /// @param status the worst of its health and alerts
 /// @param thresholds for a classic snapshot's store or a mounted file system; otherwise null
@@ -78,6 +80,7 @@ public record VolumeView(
     IoLimits ioLimits,
     @Nullable String externalOrigin,
     @Nullable Long exclusiveBytes,
+    @Nullable Long snapshotsBytes,
     @Nullable Instant countedAt,
     List<StorageCapability> capabilities,
     HealthStatus.State health,
@@ -163,6 +166,7 @@ public record VolumeView(
         volume.ioLimits(),
         volume.attributes().externalOrigin(),
         counted == null ? null : Long.valueOf(counted.exclusiveBytes()),
+        counted == null ? null : counted.snapshotsBytes(),
         counted == null ? null : counted.countedAt(),
         volume.capabilities().stream()
             .filter(

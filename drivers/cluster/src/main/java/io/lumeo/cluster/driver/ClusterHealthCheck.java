@@ -3,6 +3,7 @@ package io.lumeo.cluster.driver;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
@@ -213,14 +214,20 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
       add(
           ProblemCode.DATA_UNAVAILABLE,
           ClusterInventoryMapper.POOL,
-          "no replica of %s is available; affected volumes: %s".formatted(HumanFormat.count(healing.unavailable(), "extent"), String.join(", ", healing.unreadableVolumes())),
+          "no replica of %s is available; affected volumes: %s"
+              .formatted(
+                  HumanFormat.count(healing.unavailable(), "extent"),
+                  String.join(", ", healing.unreadableVolumes())),
           "Start the datanodes that are down; do not remove them or wipe their disks.");
     }
     if (healing.degraded() > 0 && healing.copies().isEmpty() && !healing.waiting().isEmpty()) {
       add(
           ProblemCode.REPLICAS_MISSING,
           ClusterInventoryMapper.POOL,
-          "%s; %s".formatted(HumanFormat.count(healing.degraded(), "under-replicated extent"), healing.waiting().getFirst().reason()),
+          "%s; %s"
+              .formatted(
+                  HumanFormat.count(healing.degraded(), "under-replicated extent"),
+                  healing.waiting().getFirst().reason()),
           "Bring a datanode back, or add one with free space.");
     }
     if (healing.damaged() > 0) {

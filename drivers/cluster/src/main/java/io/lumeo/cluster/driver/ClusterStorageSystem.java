@@ -224,6 +224,22 @@ final class ClusterStorageSystem implements StorageSystem {
         .toList();
   }
 
+  /// Measures only single snapshots. The masters know how many blocks an extent shares with its
+  /// children, but not how many of those reach its grandchildren.
+  @Override
+  public Map<String, Long> freedBytes(Map<String, Set<String>> sets, ProgressMonitor progress)
+      throws StorageSystemException {
+    var bytes = new HashMap<String, Long>();
+    for (var set : sets.entrySet()) {
+      var uuid = set.getValue().iterator().next();
+      if (set.getValue().size() == 1 && masters.find(uuid).isPresent()) {
+        var space = masters.call("explain a snapshot", new ClusterAdminRequest.ExplainSpace(uuid));
+        bytes.put(set.getKey(), Math.max(0, -space.deletion().eventualBytes()));
+      }
+    }
+    return bytes;
+  }
+
   @Override
   public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
       throws StorageSystemException {

@@ -132,7 +132,7 @@ public final class FileSystemContentVerifier {
   }
 
   private void checkSentinel(String path) {
-    var check = "find " + HumanFormat.sanitize(path);
+    var check = SnapshotInspectionReport.SENTINEL_PREFIX + HumanFormat.sanitize(path);
     var matches = matches(path);
     results.add(
         matches.isEmpty()

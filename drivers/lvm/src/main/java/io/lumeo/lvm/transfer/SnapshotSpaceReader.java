@@ -18,8 +18,8 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/// Measures the exclusive space of volumes and snapshots, by `thin_ls` and `thin_delta` on a
-/// metadata snapshot.
+/// Measures the exclusive space of volumes and snapshots, by `thin_ls`, `thin_delta` and
+/// `thin_dump` on a metadata snapshot.
 public record SnapshotSpaceReader(
     HostCommandRunner host, MetadataSnapshotManager metadataSnapshots) {
   /// Short, as the metadata snapshot pins the pool's metadata blocks.
@@ -31,6 +31,7 @@ public record SnapshotSpaceReader(
   private static final int MAX_DELTAS = 32;
 
   private static final int DELTA_LIMIT_BYTES = 8 << 20;
+  private static final int DUMP_LIMIT_BYTES = 32 << 20;
 
   private static final Pattern SPACES = Pattern.compile("\\s+");
 
@@ -80,51 +81,91 @@ public record SnapshotSpaceReader(
     return spaces;
   }
 
-  /// Returns the bytes that deleting each volume alone would free, by uuid. Each thin pool is read
-  /// once; volumes of inactive pools are omitted.
+  /// Returns the bytes that deleting each set of volumes would free, by its key. Each thin pool is
+  /// read once; sets with a volume in a pool that is inactive or too large are omitted.
   ///
+  /// @param sets disjoint sets of uuids
   /// @throws StorageSystemException if the metadata cannot be read or the operation is cancelled
-  public Map<String, Long> exclusiveBytes(
-      LvmHostState state, Set<String> uuids, ProgressMonitor progress)
+  public Map<String, Long> freedBytes(
+      LvmHostState state, Map<String, Set<String>> sets, ProgressMonitor progress)
       throws StorageSystemException {
+    var keys = new HashMap<String, String>();
+    sets.forEach((key, uuids) -> uuids.forEach(uuid -> keys.put(uuid, key)));
+    var unmeasured = new HashMap<>(keys);
     var bytes = new HashMap<String, Long>();
     for (var group : state.report().groups()) {
-      var wanted = group.volumes().stream().filter(row -> uuids.contains(row.uuid())).toList();
-      wanted.stream()
-          .filter(row -> !row.isThin())
-          .forEach(row -> bytes.put(row.uuid(), row.sizeBytes()));
+      for (var row : group.volumes()) {
+        var key = keys.get(row.uuid());
+        if (key != null && !row.isThin()) {
+          bytes.merge(key, row.sizeBytes(), Long::sum);
+          unmeasured.remove(row.uuid());
+        }
+      }
       var byPool =
-          wanted.stream()
+          group.volumes().stream()
               .filter(LogicalVolumeRow::isThin)
               .collect(Collectors.groupingBy(LogicalVolumeRow::pool));
       for (var pool : group.volumes()) {
-        var thin = byPool.get(pool.name());
-        if (thin != null && pool.active()) {
-          progress.report("count the blocks of " + pool.fullName(), bytes.size(), uuids.size());
+        var thin = byPool.getOrDefault(pool.name(), List.of());
+        if (pool.active() && thin.stream().anyMatch(row -> keys.containsKey(row.uuid()))) {
+          progress.report("count the blocks of " + pool.fullName(), bytes.size(), sets.size());
           if (progress.isCancelled()) {
             throw new StorageSystemException.Cancelled(
                 "the space calculation was stopped before it reached pool " + pool.fullName());
           }
-          bytes.putAll(
+          var freed =
               metadataSnapshots.withSnapshot(
-                  state, pool, metadata -> exclusiveBytes(metadata, thin)));
+                  state, pool, metadata -> freedInPool(metadata, thin, keys));
+          freed.forEach((key, count) -> bytes.merge(key, count, Long::sum));
+          thin.stream()
+              .map(LogicalVolumeRow::uuid)
+              .filter(uuid -> keys.containsKey(uuid) && freed.containsKey(keys.get(uuid)))
+              .forEach(unmeasured::remove);
         }
       }
     }
+    unmeasured.values().forEach(bytes::remove);
     return bytes;
   }
 
-  private Map<String, Long> exclusiveBytes(String metadata, List<LogicalVolumeRow> thin)
+  /// `thin_ls` is much faster than a dump, but measures only single devices.
+  private Map<String, Long> freedInPool(
+      String metadata, List<LogicalVolumeRow> thin, Map<String, String> keys)
       throws StorageSystemException {
-    var unique = readExclusiveBytes(metadata);
-    var bytes = new HashMap<String, Long>();
+    var keysById = new HashMap<Long, String>();
     for (var volume : thin) {
-      var exclusive = unique.get(ThinDeltaReader.thinId(volume));
-      if (exclusive != null) {
-        bytes.put(volume.uuid(), exclusive);
+      var key = keys.get(volume.uuid());
+      if (key != null) {
+        keysById.put(ThinDeltaReader.thinId(volume), key);
       }
     }
+    if (Set.copyOf(keysById.values()).size() < keysById.size()) {
+      return countInDump(metadata, keysById);
+    }
+    var bytes = new HashMap<String, Long>();
+    readExclusiveBytes(metadata)
+        .forEach((id, exclusive) -> {
+          var key = keysById.get(id);
+          if (key != null) {
+            bytes.put(key, exclusive);
+          }
+        });
     return bytes;
+  }
+
+  /// The output is captured, because the root helper does not stream.
+  private Map<String, Long> countInDump(String metadata, Map<Long, String> keysById)
+      throws StorageSystemException {
+    var dump =
+        host.run(
+            HostCommand.of("thin_dump", "--metadata-snap", metadata)
+                .withTimeout(DEADLINE)
+                .withOutputLimit(DUMP_LIMIT_BYTES));
+    if (!dump.succeeded()) {
+      throw new StorageSystemException.CommandFailed(
+          "thin_dump failed on %s: %s".formatted(host.host(), dump.errorLine()));
+    }
+    return ThinDumpSpaceCounter.count(dump.stdout(), keysById);
   }
 
   /// Whether it is a snapshot whose origin is known.

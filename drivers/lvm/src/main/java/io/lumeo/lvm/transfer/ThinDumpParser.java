@@ -63,10 +63,4 @@ final class ThinDumpParser extends XmlTagChannel {
       inherited.add(new VolumeRange(begin, end - begin));
     }
   }
-
-  private static long attribute(String tag, String name) {
-    var prefix = " " + name + "=\"";
-    int begin = tag.indexOf(prefix) + prefix.length();
-    return Long.parseLong(tag, begin, tag.indexOf('"', begin), 10);
-  }
 }

@@ -40,4 +40,11 @@ abstract class XmlTagChannel implements WritableByteChannel {
 
   @Override
   public void close() {}
+
+  /// Returns a numeric attribute of a tag.
+  static long attribute(String tag, String name) {
+    var prefix = " " + name + "=\"";
+    int begin = tag.indexOf(prefix) + prefix.length();
+    return Long.parseLong(tag, begin, tag.indexOf('"', begin), 10);
+  }
 }

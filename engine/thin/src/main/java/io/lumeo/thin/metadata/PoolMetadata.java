@@ -889,16 +889,14 @@ public final class PoolMetadata {
     }
   }
 
-  /// Counts the data blocks in `[begin, end)` that only this device references. Skips shared
-  /// subtrees.
+  /// Adds a device to the set whose exclusive data blocks `counter` counts.
   ///
   /// @throws IOException if a metadata block is unreadable or damaged
-  public long countExclusive(ThinDeviceState state, long begin, long end) throws IOException {
-    var counter = new ExclusiveBlockCounter(transaction, dataMap, begin, end);
+  public void countExclusive(ThinDeviceState state, ExclusiveBlockCounter counter)
+      throws IOException {
     long stamp = state.tree.readLock();
     try {
-      mappings.walk(state.root, begin, end, counter);
-      return counter.count();
+      counter.add(mappings, state.root, transaction, dataMap);
     } finally {
       state.tree.unlockRead(stamp);
     }

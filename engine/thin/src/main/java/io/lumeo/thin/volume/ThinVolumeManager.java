@@ -789,15 +789,15 @@ public final class ThinVolumeManager implements Closeable {
   /// @throws StorageException.NotFound if the volume does not exist
   /// @throws IOException if the scan fails or is canceled
   public ThinDeviceUsage usage(String name, PoolProgressMonitor progress) throws IOException {
-    return usage(get(name).id(), progress);
+    return pool.usage(get(name).id(), progress);
   }
 
-  /// Like [#usage(String, PoolProgressMonitor)], by id.
+  /// Computes the data space that deleting all of these volumes would free.
   ///
-  /// @throws StorageException.NotFound if the volume does not exist
+  /// @throws StorageException.NotFound if a volume does not exist
   /// @throws IOException if the scan fails or is canceled
-  public ThinDeviceUsage usage(ThinDeviceId id, PoolProgressMonitor progress) throws IOException {
-    return pool.usage(id, progress);
+  public long freedBytes(Set<ThinDeviceId> ids, PoolProgressMonitor progress) throws IOException {
+    return pool.freedBytes(ids, progress);
   }
 
   /// Visits the extents in which a snapshot may differ from a base snapshot. `DATA` extents must be

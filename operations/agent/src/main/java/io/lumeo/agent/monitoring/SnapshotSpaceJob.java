@@ -66,8 +66,14 @@ public final class SnapshotSpaceJob implements PeriodicJob, AutoCloseable {
         bytes.put(space.snapshot(), space.uniqueBytes());
         ending.put(space.snapshot(), space.oldestFirstBytes());
       }
-      new ExclusiveSizeCache(ExclusiveSizeCache.at(bytes, now), ending)
-          .write(state.get(), pool.uuid());
+      var counts =
+          ExclusiveSizeCache.measureSnapshots(
+              ExclusiveSizeCache.at(bytes, now),
+              host.host().system(),
+              host.inventory(),
+              ProgressMonitor.none(),
+              warning -> LOG.log(System.Logger.Level.DEBUG, warning));
+      new ExclusiveSizeCache(counts, ending).write(state.get(), pool.uuid());
     } catch (StorageSystemException | IOException e) {
       // Lists and forecasts go on with the older count, and lists show its age.
       LOG.log(

@@ -7,7 +7,6 @@ import io.lumeo.agent.change.ChangeService;
 import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.SnapshotInspectionReport;
@@ -16,45 +15,18 @@ import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
-/// Manual snapshot operations: rollback, clone, file restore and holds. Each is audited under the
-/// caller's name.
+/// Manual snapshot operations: clone, file restore and holds. Each is audited under the caller's
+/// name.
 ///
 /// @param actor who does it: `uid:0`
 /// @param source where they are: `local`, an address
 public record SnapshotOperations(
     ChangeService changes, ChangeRecorder recorder, String actor, String source) {
-
-  /// Rolls a volume back to a snapshot, after a safety snapshot of its present content.
-  ///
-  /// @param keepSnapshot whether the snapshot is still wanted afterwards
-  /// @return the result; for a volume in use it says when the rollback takes effect
-  /// @throws IOException if it cannot be recorded
-  public JobActionResult rollBack(
-      ManagedHost host,
-      Inventory inventory,
-      Volume volume,
-      Volume snapshot,
-      boolean keepSnapshot,
-      Instant now,
-      ProgressMonitor progress)
-      throws IOException {
-    return changes.attempt(
-        host.system(),
-        intent(host, "volume.rollback", List.of(volume.uuid(), snapshot.uuid())),
-        new Change.RollBack(
-            volume.uuid(),
-            snapshot.uuid(),
-            keepSnapshot,
-            inventory.safetySnapshotName(volume, now)),
-        "roll back %s to %s".formatted(volume.name(), snapshot.name()),
-        progress);
-  }
 
   /// Creates a volume from a snapshot.
   ///

@@ -1602,9 +1602,6 @@ class SnapshotSchedulerTest {
     system.write(home, GIB);
     at("2026-03-02T01:00:00Z");
     protection().round(terms);
-    system.write(home, GIB);
-    var inventory = system.inventory();
-    var volume = inventory.volume(home).orElseThrow();
     var snapshot = snapshots().getFirst();
     var restores = new SnapshotOperations(fixture.changes(), fixture.recorder(), "uid:0", "local");
     var warning =
@@ -1626,23 +1623,7 @@ class SnapshotSchedulerTest {
                     ProgressMonitor.none())
                 .copied())
         .containsExactly("/tmp/out/passwd");
-    assertThat(
-            restores
-                .rollBack(
-                    host(),
-                    system.inventory(),
-                    volume,
-                    snapshot,
-                    true,
-                    fixture.time.instant(),
-                    ProgressMonitor.none())
-                .isSuccess())
-        .isTrue();
 
-    assertThat(names()).contains("home-before-restore-20260302T010000Z", snapshot.name());
-    assertThat(system.inventory().volume(home).orElseThrow().fileSystem().usage().usedBytes())
-        .isEqualTo(GIB);
-    assertThat(fixture.records("volume.rollback").getFirst().entry().actor()).isEqualTo("uid:0");
     assertThat(fixture.results("snapshot.copy-out")).containsExactly(AuditResult.DONE);
 
     var dry =

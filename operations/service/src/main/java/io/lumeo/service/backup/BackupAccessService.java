@@ -8,6 +8,7 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.backup.BackupDevice;
 import io.lumeo.copies.backup.BackupImage;
+import io.lumeo.copies.backup.VolumeBackup;
 import io.lumeo.host.TemporaryMount;
 import io.lumeo.nbd.server.TemporaryNbdServer;
 import io.lumeo.service.ServiceContext;
@@ -18,6 +19,7 @@ import java.nio.file.Path;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -88,12 +90,16 @@ public record BackupAccessService(
   }
 
   void withImage(String name, ImageAction action) throws StorageSystemException, IOException {
+    withBackup(name, _ -> action);
+  }
+
+  /// Like [#withImage], for an action that depends on the selected backup.
+  void withBackup(String name, Function<VolumeBackup, ImageAction> actions)
+      throws StorageSystemException, IOException {
     try (var session = options.open(context, "")) {
-      var image =
-          BackupImage.open(
-              session.repository(),
-              BackupService.select(context, session, session.list(), name),
-              ProgressMonitor.none());
+      var backup = BackupService.select(context, session, session.list(), name);
+      var action = actions.apply(backup);
+      var image = BackupImage.open(session.repository(), backup, ProgressMonitor.none());
       try (var cache = FileDevice.createTemporary(cacheBytes);
           var device = new BackupDevice(image, cache)) {
         action.run(device, image.sectorBytes());

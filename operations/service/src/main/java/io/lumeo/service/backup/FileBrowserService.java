@@ -9,8 +9,10 @@ import io.lumeo.host.TemporaryMount;
 import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.VolumeLookup;
+import io.lumeo.service.inventory.VolumeLister;
 import io.lumeo.service.mount.AttachmentService;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
+import io.lumeo.service.snapshot.RestorePath;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.Closeable;
@@ -30,6 +32,7 @@ import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Lists, reads and restores the files in a snapshot or backup. Each call mounts it read-only,
@@ -151,12 +154,13 @@ public record FileBrowserService(ServiceContext context, @Nullable Path keyFile)
   /// Copies a file or directory to this machine with its attributes, and returns its new path. It
   /// appears only when it is complete, and replaces nothing. Not for remote callers.
   ///
+  /// @param path see [RestorePath]
   /// @param target its new path, or an existing directory to put it in
   /// @param keepsPrivileges see [UntrustedFileCopy]
   /// @throws StorageSystemException if the snapshot or backup cannot be read
   /// @throws IOException if the caller is not root, the file does not exist, or its new path does
   public Path restore(
-      FileSource source,
+      FileSource.InBackup source,
       @Nullable Integer partition,
       String path,
       Path target,
@@ -177,20 +181,59 @@ public record FileBrowserService(ServiceContext context, @Nullable Path keyFile)
           "directory %s does not exist; create it first".formatted(result.getParent()));
     }
     context.requester().stop().arm();
-    withImage(
-        source,
-        (device, sectorBytes) ->
-            withPath(
-                source,
-                TemporaryMount.partitions(device, describe(source), sectorBytes, keyFile),
-                partition,
-                path,
-                file -> {
-                  if (!context.dryRun()) {
-                    copy(file, result, keepsPrivileges);
-                  }
-                }));
+    AttachmentService.requireRoot();
+    new BackupAccessService(context, source.repository(), BackupAccessService.DEFAULT_CACHE_BYTES)
+        .withBackup(
+            source.backup(),
+            backup ->
+                (device, sectorBytes) ->
+                    withPath(
+                        source,
+                        TemporaryMount.partitions(device, describe(source), sectorBytes, keyFile),
+                        partition,
+                        "/",
+                        root -> {
+                          var file = resolve(root, inVolume(backup.volumeUuid(), root, path));
+                          if (!context.dryRun()) {
+                            copy(file, result, keepsPrivileges);
+                          }
+                        }));
     return result;
+  }
+
+  /// A restore must work without the original storage, so that is queried only if a mount point
+  /// could change the meaning of the path.
+  private String inVolume(String volumeUuid, Path root, String given) throws IOException {
+    var path = new RestorePath(given, Path.of("").toAbsolutePath().toString());
+    Predicate<String> exists = candidate -> exists(root, candidate);
+    if (exists.test(given) && path.candidates(path.parents()).stream().skip(1).noneMatch(exists)) {
+      return given;
+    }
+    return path.resolve(mountPoints(volumeUuid), exists);
+  }
+
+  private List<String> mountPoints(String uuid) {
+    try {
+      return new VolumeLister(context)
+          .list(null, false, volume -> volume.uuid().equals(uuid)).volumes().rows().stream()
+              .flatMap(row -> row.mountPoints().stream())
+              .toList();
+    } catch (StorageSystemException | IOException failure) {
+      context.warn(
+          "cannot find the volume's mount point, so the path starts at its root: "
+              + failure.getMessage());
+      return List.of();
+    }
+  }
+
+  private static boolean exists(Path root, String path) {
+    try {
+      resolve(root, path);
+      return true;
+    } catch (StorageException _) {
+      // The caller reports this if no other reading of the path exists.
+      return false;
+    }
   }
 
   private void copy(Path file, Path result, boolean keepsPrivileges) throws IOException {
@@ -342,7 +385,7 @@ public record FileBrowserService(ServiceContext context, @Nullable Path keyFile)
       current = part.isEmpty() ? current : current.resolve(toFileName(part));
       if (!Files.exists(current, LinkOption.NOFOLLOW_LINKS)) {
         throw new StorageException.NotFound(
-            "%s does not exist in the volume; paths start at the root of its file system, not at its mount point"
+            "%s does not exist in the volume; specify the path from the root of its file system"
                 .formatted(HumanFormat.sanitize(path)));
       }
     }

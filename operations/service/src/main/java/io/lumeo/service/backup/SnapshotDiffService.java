@@ -11,8 +11,10 @@ import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.mount.AttachmentService;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
+import io.lumeo.service.snapshot.SnapshotService;
 import io.lumeo.service.vm.RangeChannelDevice;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.ChangedExtent;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.RbdAddress;
 import io.lumeo.storage.naming.StorageAddress;
@@ -30,8 +32,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Lists the files that differ between two snapshots or backups of a volume. It mounts each in turn
-/// and compares the files' metadata, so it reads no file's content. Requires root.
+/// Lists the files or blocks that differ between snapshots, backups and volumes.
 ///
 /// @param passwordFile for a backup; see [RepositoryOptions]
 public record SnapshotDiffService(
@@ -57,21 +58,64 @@ public record SnapshotDiffService(
     }
   }
 
-  /// Compares two snapshots. A file has changed if its inode, size, mode, owner, modification time
-  /// or change time has; a directory only by its mode or owner.
+  private interface Comparison<T> {
+    T with(StorageAddress target) throws StorageSystemException, IOException;
+  }
+
+  /// Lists the ranges that differ between two snapshots on one system, from their mappings.
+  ///
+  /// @param to a snapshot or volume; null for the volume of `from`
+  /// @throws StorageSystemException if either does not exist, or the system cannot compare them
+  /// @throws IOException if they are backups, or on different systems
+  public List<ChangedExtent> blocks(StorageAddress from, @Nullable StorageAddress to)
+      throws StorageSystemException, IOException {
+    if (isRepository(from.system()) || (to != null && isRepository(to.system()))) {
+      throw new StorageException.InvalidArgument("backups can be compared only by their files");
+    }
+    if (to != null) {
+      VolumeLookup.requireSameSystem(from, to);
+    }
+    // Resolved now, because a temporary snapshot would become 'latest'.
+    var base =
+        context.read(
+            from.system(),
+            (_, names) -> new StorageAddress(from.system(), names.snapshot(from.path()).uuid()));
+    return compare(
+        to == null ? volumeOf(from) : new StorageAddress(from.system(), to.path()),
+        target -> blocksOf(target, base));
+  }
+
+  /// Lists the ranges in which a snapshot differs from a base.
+  ///
+  /// @param base a snapshot; null for an empty volume
+  /// @throws StorageSystemException if either does not exist, or the system cannot compare them
+  /// @throws IOException if they are on different systems
+  public List<ChangedExtent> blocksOf(StorageAddress snapshot, @Nullable StorageAddress base)
+      throws StorageSystemException, IOException {
+    if (base != null) {
+      VolumeLookup.requireSameSystem(snapshot, base);
+    }
+    return new SnapshotService(context).changes(snapshot, base == null ? null : base.path());
+  }
+
+  /// Lists the files that differ. Mounts each side in turn, which requires root, and reads no
+  /// file's content. A file has changed if its inode, size, mode, owner, modification time or
+  /// change time has; a directory only by its mode or owner.
   ///
   /// @param from a snapshot, or `REPOSITORY:BACKUP`
+  /// @param to the same, or a volume; null for the volume of `from`
   /// @return sorted by path
   /// @throws StorageSystemException if either does not exist or cannot be read
   /// @throws IOException if the caller is not root, or either has no file system that can be
   ///   mounted
-  public List<FileChange> diff(StorageAddress from, StorageAddress to)
+  public List<FileChange> files(StorageAddress from, @Nullable StorageAddress to)
       throws StorageSystemException, IOException {
     AttachmentService.requireRoot();
     context.requester().stop().arm();
+    var target = to == null ? volumeOf(from) : to;
     var before = list(from);
     var changes = new ArrayList<FileChange>();
-    list(to)
+    compare(target, this::list)
         .forEach((file, state) -> {
           var earlier = before.remove(file);
           if (!state.equals(earlier)) {
@@ -85,6 +129,47 @@ public record SnapshotDiffService(
         .forEach(file -> changes.add(new FileChange(ChangeKind.DELETED, file.toString())));
     changes.sort(Comparator.comparing(FileChange::path));
     return changes;
+  }
+
+  private StorageAddress volumeOf(StorageAddress snapshot)
+      throws StorageSystemException, IOException {
+    if (isRepository(snapshot.system())) {
+      throw new StorageException.InvalidArgument(
+          "%s is a backup; also specify the volume, snapshot or backup to compare it with"
+              .formatted(snapshot));
+    }
+    return context.read(
+        snapshot.system(),
+        (_, names) ->
+            new StorageAddress(
+                snapshot.system(), names.origin(names.snapshot(snapshot.path())).uuid()));
+  }
+
+  /// A volume may be written meanwhile, so a temporary snapshot takes its place. If this process is
+  /// killed, the next comparison deletes that snapshot.
+  private <T> T compare(StorageAddress target, Comparison<T> comparison)
+      throws StorageSystemException, IOException {
+    if (isRepository(target.system())
+        || context.read(
+            target.system(), (_, names) -> names.volumeOrSnapshot(target.path()).isSnapshot())) {
+      return comparison.with(target);
+    }
+    context.requester().stop().arm();
+    var volume = ResolvedSnapshot.find(context, VolumeLookup.volume(target));
+    var changes = context.changes(volume.configuration());
+    var author = context.author();
+    var snapshots =
+        new TransferSnapshots(
+            context, volume, "diff", (system, change) -> changes.change(system, author, change));
+    try (var _ = snapshots.lock(context.stateDirectory(volume.names().system()))) {
+      try {
+        var taken = snapshots.take(new ArrayList<>());
+        return comparison.with(
+            new StorageAddress(target.system(), taken.names().address(taken.snapshot()).path()));
+      } finally {
+        snapshots.delete(_ -> true);
+      }
+    }
   }
 
   private Map<FileKey, String> list(StorageAddress address)

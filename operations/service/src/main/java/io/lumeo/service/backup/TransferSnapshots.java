@@ -24,9 +24,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The snapshots that a backup or copy takes when it is given a volume. Only the last is needed, as
-/// the base of the next transfer. One that a user has renamed, held, cloned, opened or made
-/// writable stays.
+/// The snapshots that a backup, copy or diff takes when it is given a volume. Only the last is
+/// needed, as the base of the next transfer. One that a user has renamed, held, cloned, opened or
+/// made writable stays.
 ///
 /// @param source if it is a snapshot, nothing is taken or deleted
 /// @param destination the ID of the repository or pool

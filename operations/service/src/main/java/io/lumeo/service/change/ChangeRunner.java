@@ -7,6 +7,7 @@ import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.StorageSystemHandle;
 import io.lumeo.service.UserInteraction;
+import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
@@ -19,8 +20,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Runs the changes of one request through the change pipeline, with the options of its
@@ -32,6 +31,7 @@ public final class ChangeRunner {
   private final List<ChangeResult> results = new ArrayList<>();
   private final Map<String, Boolean> confirmed = new HashMap<>();
   private @Nullable ChangeSet request;
+  private @Nullable Inventory firstInventory;
   private boolean dryRun;
   private boolean checksSequence = true;
 
@@ -117,6 +117,7 @@ public final class ChangeRunner {
       throws StorageSystemException, IOException {
     apply(inventory -> {
       requester.setAudited(false);
+      firstInventory = inventory;
       request = lookup.apply(target.resolverFactory().apply(inventory));
       return request.changes().getFirst();
     });
@@ -179,11 +180,17 @@ public final class ChangeRunner {
       return false;
     }
     if (!confirmed.containsKey(loss)) {
-      confirmed.put(
-          loss,
-          requester.confirm(
-              Stream.concat(Stream.of(loss), plan.warnings().stream())
-                  .collect(Collectors.joining("; "))));
+      var clauses = new ArrayList<>(List.of(loss));
+      clauses.addAll(plan.warnings());
+      if (results.isEmpty() && requester.prompts()) {
+        FreedSpaceEstimator.describe(
+                context,
+                target.host().system(),
+                Objects.requireNonNull(firstInventory),
+                wanted.changes())
+            .ifPresent(clauses::add);
+      }
+      confirmed.put(loss, requester.confirm(String.join("; ", clauses)));
     }
     return confirmed.get(loss);
   }

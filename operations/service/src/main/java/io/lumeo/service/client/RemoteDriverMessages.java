@@ -1,5 +1,6 @@
 package io.lumeo.service.client;
 
+import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.storage.content.MappedRange;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.UnfinishedPlan;
@@ -19,13 +20,19 @@ public final class RemoteDriverMessages {
   /// A request to compute exclusive space.
   ///
   /// @param volumes UUIDs of volumes and snapshots, including trashed ones; empty for all
-  public record UsageRequest(List<String> volumes) {}
+  /// @param sets disjoint sets of snapshot UUIDs, by any key, to measure instead of `volumes`; or
+  ///   null
+  public record UsageRequest(
+      List<String> volumes, @OmitIfNull @Nullable Map<String, List<String>> sets) {}
 
   /// The computed exclusive space.
   ///
   /// @param exclusiveBytes the bytes that deleting each volume alone would free, by UUID; omits
   ///   volumes that are gone or cannot be measured
-  public record UsageView(Map<String, Long> exclusiveBytes) {}
+  /// @param freedBytes the bytes that deleting each requested set would free, by its key; omits
+  ///   sets that cannot be measured. Null if none was requested
+  public record UsageView(
+      Map<String, Long> exclusiveBytes, @OmitIfNull @Nullable Map<String, Long> freedBytes) {}
 
   /// The interrupted plans of a system.
   public record UnfinishedPlans(List<UnfinishedPlan> unfinished) {}

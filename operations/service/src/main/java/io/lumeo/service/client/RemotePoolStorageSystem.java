@@ -145,11 +145,32 @@ record RemotePoolStorageSystem(
   }
 
   @Override
+  public Map<String, Long> freedBytes(Map<String, Set<String>> sets, ProgressMonitor progress)
+      throws StorageSystemException {
+    var bytes = new HashMap<String, Long>();
+    int largest = sets.values().stream().mapToInt(Set::size).max().orElse(1);
+    int batchSize = Math.max(1, USAGE_BATCH_SIZE / (largest + 1));
+    for (var batch : sets.entrySet().stream().gather(Gatherers.windowFixed(batchSize)).toList()) {
+      var lists = new HashMap<String, List<String>>();
+      batch.forEach(set -> lists.put(set.getKey(), List.copyOf(set.getValue())));
+      var counted =
+          server.postWithProgress(
+              SYSTEM + "/usage",
+              new UsageRequest(List.of(), lists),
+              UsageView.class,
+              "compute the space of snapshots",
+              progress);
+      bytes.putAll(Objects.requireNonNullElse(counted.freedBytes(), Map.of()));
+    }
+    return bytes;
+  }
+
+  @Override
   public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
       throws StorageSystemException {
     var bytes = new HashMap<String, Long>();
     for (var batch : volumes.stream().gather(Gatherers.windowFixed(USAGE_BATCH_SIZE)).toList()) {
-      var request = new UsageRequest(batch);
+      var request = new UsageRequest(batch, null);
       var counted =
           server.postWithProgress(
               SYSTEM + "/usage", request, UsageView.class, "compute exclusive space", progress);

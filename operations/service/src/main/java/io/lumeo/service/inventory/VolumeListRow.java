@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
 /// @param backedUpAt the time of the snapshot in its last good backup; null if it has none
 /// @param until when it expires from the trash; null if it is not trashed
 /// @param mountProblem why the mount is waiting or has failed, or null
+/// @param snapshotsBytes the space that deleting all its snapshots would free, including those in
+///   the trash; null for a snapshot, or if unknown
 /// @param holders descriptions of its mounts, guests and nodes; null if it has none
 public record VolumeListRow(
     String name,
@@ -42,4 +44,5 @@ public record VolumeListRow(
     @Nullable String mountProblem,
     @Nullable Long fileSystemSizeBytes,
     @Nullable Long fileSystemUsedBytes,
+    @Nullable Long snapshotsBytes,
     @OmitIfNull @Nullable List<String> holders) {}

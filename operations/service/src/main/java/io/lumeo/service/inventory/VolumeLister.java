@@ -2,6 +2,7 @@ package io.lumeo.service.inventory;
 
 import io.lumeo.agent.ExclusiveSizeCache;
 import io.lumeo.agent.ExclusiveSizeCache.Count;
+import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
@@ -25,6 +26,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -122,6 +124,27 @@ public final class VolumeLister {
         .forEach((uuid, count) -> bytes.put(uuid, count.exclusiveBytes()));
     bytes.keySet().retainAll(volumes.stream().map(Volume::uuid).collect(Collectors.toSet()));
     return bytes;
+  }
+
+  /// Counts the space that deleting each set of snapshots would free. Omits the sets that the
+  /// system cannot measure.
+  ///
+  /// @throws StorageSystemException if the system cannot be read
+  /// @throws IOException if a set is empty or a UUID is repeated
+  public Map<String, Long> freedBytes(String system, Map<String, List<String>> sets)
+      throws StorageSystemException, IOException {
+    var seen = new HashSet<String>();
+    var wanted = new HashMap<String, Set<String>>();
+    for (var set : sets.entrySet()) {
+      if (set.getValue().isEmpty() || !set.getValue().stream().allMatch(seen::add)) {
+        throw new StorageException.InvalidArgument(
+            "each set needs at least one snapshot, and no snapshot may be listed twice");
+      }
+      wanted.put(set.getKey(), Set.copyOf(set.getValue()));
+    }
+    try (var progress = context.progress(ProgressActivity.STEPS)) {
+      return context.observer().locate(system).reader().freedBytes(wanted, progress);
+    }
   }
 
   /// The properties of one volume as JSON values, with its space counted now.
@@ -284,6 +307,7 @@ public final class VolumeLister {
     var counts = counts(target, names.inventory(), one, false);
     try {
       counts.putAll(count(target, names.inventory(), one));
+      addUnsharedSnapshots(counts, names.inventory(), one, Set.of());
     } catch (StorageSystemException failure) {
       context.warn(
           "cannot compute the space used exclusively by each volume: " + failure.getMessage());
@@ -330,9 +354,11 @@ public final class VolumeLister {
       ObservedSystem target, Inventory inventory, List<Volume> volumes, boolean exact)
       throws StorageSystemException, IOException {
     var counts = new HashMap<String, Count>();
+    var unsharedPools = new HashSet<String>();
     for (var pool : inventory.pools()) {
       var all = inventory.volumes().stream().filter(one -> one.pool().equals(pool.uuid())).toList();
       if (sharesNothing(pool, all)) {
+        unsharedPools.add(pool.uuid());
         all.forEach(
             one -> counts.put(one.uuid(), new Count(allocatedBytes(one), inventory.takenAt())));
         continue;
@@ -349,9 +375,35 @@ public final class VolumeLister {
       counts.putAll(known.byUuid());
     }
     if (!exact) {
-      counts.putAll(ExclusiveSizeCache.in(inventory));
+      ExclusiveSizeCache.in(inventory)
+          .forEach((uuid, current) -> counts.merge(uuid, current, VolumeLister::refresh));
     }
+    addUnsharedSnapshots(counts, inventory, volumes, unsharedPools);
     return counts;
+  }
+
+  /// No inventory reports the space of snapshots, so it stays with the age of the cached count.
+  private static Count refresh(Count cached, Count current) {
+    return cached.snapshotsBytes() == null
+        ? current
+        : new Count(current.exclusiveBytes(), cached.countedAt(), cached.snapshotsBytes());
+  }
+
+  /// Adds the space of snapshots where it needs no scan: there are none, or they share no blocks.
+  private static void addUnsharedSnapshots(
+      Map<String, Count> counts,
+      Inventory inventory,
+      List<Volume> volumes,
+      Set<String> unsharedPools) {
+    var byVolume = ExclusiveSizeCache.snapshotsByVolume(inventory);
+    for (var volume : volumes) {
+      var snapshots = byVolume.getOrDefault(volume.uuid(), List.of());
+      if (!volume.isSnapshot()
+          && snapshots.stream().allMatch(one -> unsharedPools.contains(one.pool()))) {
+        long bytes = snapshots.stream().mapToLong(VolumeLister::allocatedBytes).sum();
+        counts.computeIfPresent(volume.uuid(), (_, count) -> count.withSnapshots(bytes));
+      }
+    }
   }
 
   /// Whether no volume shares blocks, so that exclusive space needs no scan.
@@ -382,8 +434,11 @@ public final class VolumeLister {
       throws StorageSystemException, IOException {
     var uuids = volumes.stream().map(Volume::uuid).collect(Collectors.toSet());
     try (var progress = context.progress(ProgressActivity.STEPS)) {
-      return ExclusiveSizeCache.at(
-          target.reader().exclusiveBytes(uuids, progress), inventory.takenAt());
+      var counts =
+          ExclusiveSizeCache.at(
+              target.reader().exclusiveBytes(uuids, progress), inventory.takenAt());
+      return ExclusiveSizeCache.measureSnapshots(
+          counts, target.reader(), inventory, progress, context::warn);
     }
   }
 
@@ -425,6 +480,7 @@ public final class VolumeLister {
         fileSystem == null ? null : fileSystem.problem(),
         usage == null ? null : usage.sizeBytes(),
         usage == null ? null : usage.usedBytes(),
+        count == null ? null : count.snapshotsBytes(),
         volume.holders().isEmpty()
             ? null
             : volume.holders().stream().map(VolumeHolder::describe).toList());

@@ -39,10 +39,7 @@ public record ResolvedSnapshot(
     var system = context.open(ref.system());
     var names = system.resolverFactory().apply(system.host().system().inventory());
     var found = IncompleteCopyValidator.check(ref.resolve(names));
-    if (found.tags().contains(VolumeTags.DIVERGED)) {
-      context.warn(
-          "%s is a copy that differs from its source snapshot".formatted(names.address(found)));
-    }
+    warnIfDiverged(context, names, found);
     return new ResolvedSnapshot(
         system.host(), system.configuration(), names, found, context.displayName(names, found));
   }
@@ -79,5 +76,12 @@ public record ResolvedSnapshot(
     var changes =
         workspace.changes().guardedBy(ManualChangeChecks.of(context, host.name(), configuration));
     return new SnapshotOperations(changes, workspace.recorder(), author.actor(), author.source());
+  }
+
+  static void warnIfDiverged(ServiceContext context, VolumeNameResolver names, Volume found) {
+    if (found.tags().contains(VolumeTags.DIVERGED)) {
+      context.warn(
+          "%s is a copy that differs from its source snapshot".formatted(names.address(found)));
+    }
   }
 }

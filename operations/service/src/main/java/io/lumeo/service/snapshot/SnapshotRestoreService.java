@@ -14,18 +14,18 @@ import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.VolumeLookup;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.SnapshotInspectionReport;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.naming.StorageAddress;
-import io.lumeo.storage.naming.VolumeTags;
-import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Restores data from a snapshot: files, a new volume, or the origin in place.
+/// Restores data from a snapshot: files, or a new volume.
 public record SnapshotRestoreService(ServiceContext context) {
   /// Restores a snapshot to a new volume.
   ///
@@ -40,42 +40,6 @@ public record SnapshotRestoreService(ServiceContext context) {
           found
               .operations(context, workspace)
               .createClone(found.host(), found.snapshot(), name, ProgressMonitor.none()));
-    }
-  }
-
-  /// Replaces the content of the origin, after confirmation and a safety snapshot.
-  ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
-  ///   fails
-  /// @throws IOException if the caller declines or the audit log cannot be written
-  public SnapshotOperationResults inPlace(StorageAddress address, boolean keepSnapshot)
-      throws StorageSystemException, IOException {
-    var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
-    if (VolumeTags.isEncrypted(found.snapshot().tags())) {
-      found
-          .host()
-          .system()
-          .plan(
-              new Change.RollBack(
-                  origin(found).uuid(), found.snapshot().uuid(), keepSnapshot, null))
-          .warnings()
-          .forEach(context::warn);
-    }
-    context.confirm(
-        "restoring %s in place will replace the volume's current content%s"
-            .formatted(found.name(), keepSnapshot ? "" : " and consume the snapshot"));
-    try (var workspace = context.workspace(found.configuration())) {
-      return found.report(
-          found
-              .operations(context, workspace)
-              .rollBack(
-                  found.host(),
-                  found.inventory(),
-                  origin(found),
-                  found.snapshot(),
-                  keepSnapshot,
-                  context.now(),
-                  ProgressMonitor.none()));
     }
   }
 
@@ -130,16 +94,6 @@ public record SnapshotRestoreService(ServiceContext context) {
     }
   }
 
-  private static Volume origin(ResolvedSnapshot found) throws StorageSystemException {
-    return found.inventory().volumes().stream()
-        .filter(volume -> volume.uuid().equals(found.snapshot().origin()))
-        .findFirst()
-        .orElseThrow(() ->
-            new StorageSystemException.NotFound(
-                "the origin of %s no longer exists; restore to a new volume with --to"
-                    .formatted(found.name())));
-  }
-
   private OperationResult copyOut(
       SnapshotOperations restores,
       ResolvedSnapshot found,
@@ -172,15 +126,43 @@ public record SnapshotRestoreService(ServiceContext context) {
       requireOwn(found, directory);
     }
     try (var stop = SnapshotInspectionCanceler.arm(context.requester())) {
+      var paths = resolve(found, files, stop);
       return toResult(
           found,
           restores.restoreFiles(
-              found.host(), found.snapshot(), files, directory, keepsPrivileges, stop));
+              found.host(), found.snapshot(), paths, directory, keepsPrivileges, stop));
     } finally {
       if (isNew) {
         run(found, "rmdir", directory.toString()); // succeeds only if nothing was copied
       }
     }
+  }
+
+  /// Translates paths under a mount point of the snapshot's volume. Only those need a look into the
+  /// snapshot.
+  private static List<String> resolve(
+      ResolvedSnapshot found, List<String> files, ProgressMonitor progress)
+      throws StorageSystemException, IOException, InterruptedException {
+    var mountPoints =
+        found.names().anyOrigin(found.snapshot()).map(RestorePath::mountPoints).orElse(List.of());
+    if (mountPoints.isEmpty()) {
+      return files;
+    }
+    var directory = workingDirectory(found).toString();
+    var paths = files.stream().map(file -> new RestorePath(file, directory)).toList();
+    var candidates = paths.stream().flatMap(path -> path.candidates(mountPoints).stream()).toList();
+    if (candidates.equals(files)) {
+      return files;
+    }
+    var search =
+        new SnapshotInspectionRequest(
+            found.snapshot().uuid(), false, candidates, Map.of(), List.of(), null);
+    var existing = found.host().system().inspect(search, progress).found(candidates);
+    var resolved = new ArrayList<String>();
+    for (var path : paths) {
+      resolved.add(path.resolve(mountPoints, existing::contains));
+    }
+    return resolved;
   }
 
   /// The default directory's name can be guessed, so another user may have put a link or a

@@ -1,5 +1,6 @@
 package io.lumeo.service.snapshot;
 
+import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.runs.SnapshotVerificationRun;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.service.ChangeSetResult;
@@ -68,6 +69,32 @@ public record SnapshotService(ServiceContext context) {
   /// @throws IOException if the caller declines or the audit log cannot be written
   public ChangeSetResult rollBack(RollbackSpec wanted) throws StorageSystemException, IOException {
     return ChangeRunner.run(context, wanted.snapshot().system(), names -> rollback(names, wanted));
+  }
+
+  /// Calls [#rollBack] with the conventions of a restore: a time may select the snapshot without a
+  /// prompt, and a refusal or failure is a result.
+  ///
+  /// @throws StorageSystemException if the snapshot or its volume does not exist
+  /// @throws IOException if the caller declines or the audit log cannot be written
+  public SnapshotOperationResults rollBackAsRestore(StorageAddress address, boolean keepSnapshot)
+      throws StorageSystemException, IOException {
+    var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
+    var volume = found.names().origin(found.snapshot());
+    var exact = new StorageAddress(address.system(), found.snapshot().uuid());
+    try {
+      var result =
+          rollBack(new RollbackSpec(exact, volume.uuid(), keepSnapshot, true, null))
+              .results()
+              .getFirst();
+      result.outcome().ifPresent(outcome -> outcome.warnings().forEach(context::warn));
+      return found.report(
+          result
+              .outcome()
+              .<JobActionResult>map(JobActionResult.Done::new)
+              .orElseGet(() -> new JobActionResult.DryRun(result.plan())));
+    } catch (StorageSystemException failure) {
+      return found.report(JobActionResult.of(failure));
+    }
   }
 
   /// Extends the store of a classic snapshot.
@@ -185,6 +212,7 @@ public record SnapshotService(ServiceContext context) {
             ? ref.resolve(names)
             : names.snapshotOf(names.volume(wanted.volume()), wanted.snapshot().path());
     ref.requireExactNameOrPrompt(names, snapshot, context.requester().prompts());
+    ResolvedSnapshot.warnIfDiverged(context, names, snapshot);
     var volume = wanted.volume() == null ? names.origin(snapshot) : names.volume(wanted.volume());
     if (!volume.uuid().equals(snapshot.origin())) {
       context.requester().requireAccess(wanted.snapshot());

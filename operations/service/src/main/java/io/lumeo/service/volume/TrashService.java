@@ -8,6 +8,7 @@ import io.lumeo.service.ServiceContext;
 import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
+import io.lumeo.service.change.FreedSpaceEstimator;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
@@ -21,6 +22,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -66,6 +68,19 @@ public record TrashService(ServiceContext context) {
         context,
         systemOf(refs),
         names -> each(resolveAll(names, refs, prompts), Change.Delete::new, " deleted"));
+  }
+
+  /// Describes the space that the deletions of a dry run would free together; empty unless all are
+  /// of snapshots.
+  ///
+  /// @throws StorageSystemException if the system cannot be opened
+  /// @throws IOException if the configuration is unreadable or invalid
+  public Optional<String> describeFreedSpace(String system, ChangeSetResult dryRun)
+      throws StorageSystemException, IOException {
+    var changes = dryRun.results().stream().map(result -> result.plan().change()).toList();
+    var inventory = dryRun.results().getFirst().inventory().orElseThrow();
+    return FreedSpaceEstimator.describe(
+        context, context.open(system).host().system(), inventory, changes);
   }
 
   /// Restores a volume from the trash under its former name.

@@ -111,6 +111,8 @@ class BackupMountIT {
         .containsExactly("+ 2:/added/", "M 2:/edited", "- 2:/sub/deleted");
     assertThat(result.stderr()).contains("skipped: partition 1");
     assertThat(rig.ok("snapshot diff v@monday REPO:v@monday")).isEmpty();
+    assertThat(rig.lumeo("snapshot diff v@monday").expectSuccess().stdout())
+        .isEqualTo(result.stdout());
     assertThat(rig.lumeo("backup mount REPO v@monday " + directory.resolve("mounted")).stderr())
         .contains("--partition: 1 (8 MiB), 2 (8 MiB)");
   }

@@ -166,8 +166,9 @@ class MachineRecoveryIT {
     rig.ok("snapshot delete scratch@good --now --yes");
     rig.write("scratch", 0, new byte[] {2});
 
-    assertThat(rig.ok("backup restore offsite scratch@good")).contains("scratch@good --in-place");
-    rig.ok("snapshot restore scratch@good --in-place --yes");
+    assertThat(rig.ok("backup restore offsite scratch@good"))
+        .contains("snapshot rollback", "scratch@good # over");
+    rig.ok("snapshot rollback scratch@good --consume --yes");
 
     assertThat(BackupRig.content(rig.pool, "scratch")[0]).isEqualTo((byte) 1);
   }

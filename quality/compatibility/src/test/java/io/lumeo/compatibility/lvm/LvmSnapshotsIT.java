@@ -5,7 +5,9 @@ import static io.lumeo.compatibility.lvm.LvmGuest.none;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.filesystem.FileSystemFreeze;
+import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.OutOfSpace;
 import io.lumeo.storage.StorageSystemException.Refused;
@@ -17,6 +19,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -127,7 +131,13 @@ class LvmSnapshotsIT {
     guest.shell("dd if=/dev/urandom of=/mnt/data/kept bs=1M count=4 conv=notrunc,fsync");
     var pool = guest.system.inventory().pool("pool").orElseThrow();
     var two = guest.uuid("two");
-    assertThat(guest.system.snapshotSpace(pool.uuid()))
+    var spaces = guest.system.snapshotSpace(pool.uuid());
+    var both = spaces.stream().map(ReclaimableSnapshotSpace::snapshot).collect(Collectors.toSet());
+    assertThat(guest.system.freedBytes(Map.of("both", both), ProgressMonitor.none()).get("both"))
+        .isBetween(
+            spaces.stream().mapToLong(ReclaimableSnapshotSpace::uniqueBytes).sum(),
+            pool.data().usedBytes());
+    assertThat(spaces)
         .hasSize(2)
         .filteredOn(space -> space.snapshot().equals(two))
         .singleElement()

@@ -186,8 +186,7 @@ class EncryptedVolumeIT {
     ok("volume change-key v --key-file %s --new-key-file %s".formatted(old, key(scratch, 'b')));
     Files.delete(old);
 
-    for (var command :
-        List.of("doctor", "snapshot rollback v@old", "snapshot restore v@old --in-place")) {
+    for (var command : List.of("doctor", "snapshot rollback v@old")) {
       assertThat(run(command).toString()).contains("not its current key", old + ", which is gone");
     }
   }

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -47,6 +48,37 @@ class OwnPoolInspectionIT {
       restoreAndVerify(scratch.resolve("served"));
     }
     restoreAndVerify(scratch.resolve("stopped"));
+  }
+
+  @Test
+  void aMountedVolumeIsComparedAndItsFilesAreRestoredByTheirHostPaths() throws IOException {
+    run("pool", "create", "--data-size", "128M", "--meta-size", "8M");
+    var mountPoint = Files.createDirectory(scratch.resolve("mnt"));
+    var password =
+        "--password-file="
+            + Files.writeString(Files.createTempFile(scratch, "key", ""), "a long password");
+    var repository = scratch.resolve("repository");
+    try (var lumeo = LumeoUpProcess.in(pool)) {
+      run("volume", "create", "v", "32M");
+      lumeo.mount("v", mountPoint, "--fs", "ext4");
+      try {
+        var note = Files.writeString(mountPoint.resolve("note"), "as it was", CREATE, SYNC);
+        run("snapshot", "create", "v@s");
+        run("backup", "init", repository, password);
+        run("backup", "create", "v@s", repository, password);
+        Files.delete(note);
+
+        assertThat(run("snapshot", "diff", "v@s")).isEqualToIgnoringNewLines("- /note");
+        run("snapshot", "restore", "v@s", "--file", note, "--to", scratch.resolve("a"));
+        run("snapshot", "restore", "v@s", "--file", "/./note", "--to", scratch.resolve("b"));
+        run("backup", "restore", repository, "v@s", scratch, "--file", note, password);
+      } finally {
+        lumeo.umount("v");
+      }
+    }
+    for (var copy : List.of("a/note", "b/note", "note")) {
+      assertThat(scratch.resolve(copy)).hasContent("as it was");
+    }
   }
 
   /// The file system is not frozen, so the file exists only in its journal.

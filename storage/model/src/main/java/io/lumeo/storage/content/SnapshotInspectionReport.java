@@ -1,6 +1,7 @@
 package io.lumeo.storage.content;
 
 import java.util.List;
+import java.util.stream.IntStream;
 
 /// The result of inspecting a snapshot.
 ///
@@ -9,6 +10,9 @@ import java.util.List;
 public record SnapshotInspectionReport(List<CheckOutcome> checks, List<String> copied) {
   /// The check that is reported, as passed, if a copy has lost privileges.
   public static final String PRIVILEGES = "privileges";
+
+  /// Starts the name of the check that a sentinel exists.
+  public static final String SENTINEL_PREFIX = "find ";
 
   /// The verdict of a check.
   public enum Verdict {
@@ -42,6 +46,18 @@ public record SnapshotInspectionReport(List<CheckOutcome> checks, List<String> c
     public boolean passed() {
       return verdict == Verdict.PASSED;
     }
+  }
+
+  /// The sentinels that exist. They are matched by position, because a check's name abbreviates a
+  /// long path.
+  ///
+  /// @param sentinels those of the request, in order
+  public List<String> found(List<String> sentinels) {
+    var outcomes = checks.stream().filter(it -> it.check().startsWith(SENTINEL_PREFIX)).toList();
+    return IntStream.range(0, outcomes.size())
+        .filter(i -> outcomes.get(i).passed())
+        .mapToObj(sentinels::get)
+        .toList();
   }
 
   /// The checks with this verdict, in order.

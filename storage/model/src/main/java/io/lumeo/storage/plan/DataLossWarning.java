@@ -31,13 +31,15 @@ public final class DataLossWarning {
                   ? "'%s' will permanently delete a thin device"
                       .formatted(HumanFormat.sanitize(message))
                   : null;
-          case Change.RollBack(var volume, var snapshot, _, var safety) ->
-              safety == null
-                  ? "%s will be rolled back to %s, and its current content will be lost"
+          case Change.RollBack(var volume, var snapshot, var keepsSnapshot, var safety) ->
+              "%s will be rolled back to %s"
                       .formatted(volume(inventory, volume), volume(inventory, snapshot))
-                  : ("%s will be rolled back to %s; its current content will be kept in"
-                          + " snapshot %s")
-                      .formatted(volume(inventory, volume), volume(inventory, snapshot), safety);
+                  + (safety == null
+                      ? ", and its current content will be lost"
+                      : "; its current content will be kept in snapshot " + safety)
+                  + (keepsSnapshot
+                      ? ""
+                      : "; the rollback will consume the snapshot that it restores");
           case Change.RepairPoolMetadata(var pool) ->
               "the metadata of %s will be rebuilt from its readable parts"
                   .formatted(pool(inventory, pool));
