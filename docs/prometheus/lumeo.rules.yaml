@@ -35,7 +35,7 @@ groups:
           severity: critical
           threshold: "1"
         annotations:
-          summary: "Pool {{ $labels.vg }}/{{ $labels.pool }} on {{ $labels.host }} has no free data space"
+          summary: "Pool {{ $labels.vg }}/{{ $labels.pool }} on {{ $labels.host }} is out of space"
           description: "Writes that need new space block, and fail after a timeout unless the pool is extended. File systems in the pool may then become read-only."
           next_steps: "Extend the pool, or delete unneeded snapshots.\nlumeo doctor --system '{{ $labels.host }}' # read-only"
       - alert: PoolNeedsCheck

@@ -5,9 +5,11 @@ import type { Messages } from './messages/index.ts';
 
 const BEGIN = 'begin.';
 
+export const isIntent = (verb: string): boolean => verb.startsWith(BEGIN);
+
 /** Returns the display name of a verb such as `volume.rollback`, or the verb itself if it has none. */
 export function actionName(verb: string, t: Messages): string {
-  return verb.startsWith(BEGIN) ? t.audit.begun(actionName(verb.slice(BEGIN.length), t)) : (t.verbs[verb] ?? verb);
+  return isIntent(verb) ? t.audit.begun(actionName(verb.slice(BEGIN.length), t)) : (t.verbs[verb] ?? verb);
 }
 
 const COLLECTIONS = new Set(

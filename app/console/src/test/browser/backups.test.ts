@@ -143,3 +143,38 @@ test('a backup is restored; damage and a missing disk are shown; and everything 
   await page.getByRole('dialog').getByText(/gives access to the host/).waitFor();
   await visit.end(/40[34] \(/);
 });
+
+test('the backups of a policy are set up on its page, and show in the overview, the tasks and the audit log', async ({ browser }) => {
+  await api('POST', '/repositories', { name: 'usb', address: join(directory, 'usb'), password: PASSWORD });
+  await api('POST', '/policies', { id: 'office', volumes: ['local:office'], schedule: '0 0 29 2 *', keep: 2 });
+  const visit = await Visit.signedIn(browser, 'administrator');
+  const { page } = visit;
+  const backups = page.getByRole('region', { name: 'Backups', exact: true });
+  await page.goto('/policies/office');
+  await backups.getByRole('button', { name: 'Add backups' }).click();
+  await visit.confirm('Save');
+  await backups.getByText('0 of 1 backed up').waitFor();
+  await backups.getByRole('button', { name: 'Change retention: usb' }).click();
+  await page.getByRole('dialog').getByLabel('Keep daily').fill('14');
+  await visit.confirm('Save');
+  await backups.getByText('Keep daily: 14').waitFor();
+  await api('POST', '/policies/office/run');
+  await backups.getByText('1 of 1 backed up').waitFor();
+  expect(await visit.barriers()).toEqual([]);
+
+  await visit.go('/');
+  await backups.getByText(/^1 of \d+ backed up/).waitFor();
+  await backups.getByText('Not backed up').waitFor();
+  await visit.go('/tasks');
+  await page.getByText(/^Create a backup: usb/).waitFor();
+  await page.goto('/backups/usb');
+  await page.getByText(/stored · .* free on its disk/).waitFor();
+  await visit.go('/audit');
+  await page.getByText('Create a backup').first().waitFor();
+  expect(await page.getByText('Update internal tags', { exact: true }).count()).toBe(0);
+  await page.getByLabel('Show all steps').check();
+  await page.getByText('Update internal tags: started').first().waitFor();
+  await visit.end();
+  await api('DELETE', '/policies/office');
+  await api('DELETE', '/repositories/usb');
+});

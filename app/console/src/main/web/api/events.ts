@@ -8,7 +8,7 @@ export type Connection = 'connecting' | 'live' | 'lost';
 /** The paths that an event may invalidate, in addition to the object in its payload. */
 const TOUCHED: Record<string, string[]> = {
   pool: ['/systems', '/overview', '/forecasts', '/series'],
-  volume: ['/systems', '/overview', '/retention', '/migrations'],
+  volume: ['/systems', '/overview', '/retention', '/migrations', '/policies'],
   task: ['/tasks/', '/tasks?'],
   alert: ['/alerts', '/silences', '/overview', '/systems'],
   audit: ['/audit'],
@@ -59,6 +59,9 @@ export function listen(): () => void {
       source.addEventListener(type, (event) => {
         if (type === 'task') {
           merge(['/tasks'], 'id', JSON.parse((event as MessageEvent<string>).data) as Record<string, unknown>);
+        }
+        if (type === 'audit' && (JSON.parse((event as MessageEvent<string>).data) as { verb: string }).verb.includes('backup.')) {
+          touch(['/tasks', '/policies']); // the backups of policies have no task events
         }
         touch(paths);
       });

@@ -95,8 +95,14 @@ function BegunTask({ id }: { id: string }) {
   );
 }
 
+/** A policy's task has its outcome in its title, and stops only when the policy is paused. */
+const isOfPolicy = ({ by }: Task): boolean => by.startsWith('policy:');
+
 /** Returns what is shown nowhere else: damage, or the notes of a canceled migration, whose volume may have moved anyway. */
 function notesOf(task: Task): string[] {
+  if (isOfPolicy(task)) {
+    return [task.title];
+  }
   return task.verb === 'migration.cancel' ? ((task.result as Schemas['CancelledMigration'] | null)?.notes ?? []) : damageOf(task).slice(0, MAX_NOTES);
 }
 
@@ -136,5 +142,5 @@ export function TaskProgress({ task }: { task: Task }) {
 export function StopTask({ task }: { task: Task }) {
   const { t } = useMessages();
   const stop = (): Promise<void> => change('DELETE', `/tasks/${task.id}`).then(() => refresh('/tasks'));
-  return useSession().may('operator') && task.state === 'running' && <Action label={t.tasks.cancel} of={titleOf(task, t)} onDo={stop} />;
+  return useSession().may('operator') && task.state === 'running' && !isOfPolicy(task) && <Action label={t.tasks.cancel} of={titleOf(task, t)} onDo={stop} />;
 }

@@ -6,7 +6,7 @@ export const problemsZh: Record<string, string> = {
   'pool-io-errors.meaning': '读取、写入或刷新失败。计数会一直保留，直到被清除或存储池迁移到另一块磁盘。',
   'pool-read-only.title': '{host} 上的{term} {pool} 为只读',
   'pool-read-only.meaning': '池中所有卷的写入都会失败；多数情况下是元数据已满或无法写入。',
-  'pool-out-of-space.title': '{host} 上的{term} {pool} 已没有空闲数据空间',
+  'pool-out-of-space.title': '{host} 上的{term} {pool} 空间已用尽',
   'pool-out-of-space.meaning': '需要新空间的写入会等待，如果存储池未扩容，超时后就会失败；其上的文件系统随后可能变为只读。',
   'pool-needs-check.title': '{host} 上的{term} {pool} 需要检查元数据',
   'pool-needs-check.meaning': '内核发现存储池的元数据有错误，在检查之前不再接受更改；卷可能现在或在下次激活后变为只读。',

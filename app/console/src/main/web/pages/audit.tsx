@@ -2,9 +2,10 @@ import { useEffect, useState } from 'react';
 import { useResource } from '../api/live.ts';
 import type { AuditRecord, Schemas } from '../api/model.ts';
 import { change, get } from '../api/request.ts';
-import { actionName, named } from '../audit-actions.ts';
+import { actionName, isIntent, named } from '../audit-actions.ts';
 import { count, moment } from '../format.ts';
 import { Action } from '../components/action.tsx';
+import { Check } from '../components/dialog.tsx';
 import { Empty, Loaded, Page } from '../components/page.tsx';
 import { Fact, Facts, State } from '../components/widgets.tsx';
 import { useMessages } from '../messages/index.ts';
@@ -17,12 +18,13 @@ export function AuditPage() {
   const { t, language } = useMessages();
   const [text, setText] = useState('');
   const [query, setQuery] = useState('');
+  const [showsAll, setShowsAll] = useState(false);
   const [verdict, setVerdict] = useState<Verdict | null>(null);
   useEffect(() => {
     const asking = window.setTimeout(() => setQuery(text), 250);
     return () => window.clearTimeout(asking);
   }, [text]);
-  const first = `/audit?limit=${PAGE}${query ? `&text=${encodeURIComponent(query)}` : ''}`;
+  const first = `/audit?limit=${PAGE}&summary=${!showsAll}${query ? `&text=${encodeURIComponent(query)}` : ''}`;
   const records = useResource<AuditRecord[]>(first);
   const verify = (): Promise<void> => change<Verdict>('POST', '/audit/verify').then(setVerdict);
   return (
@@ -45,9 +47,10 @@ export function AuditPage() {
           value={text}
           onChange={(event) => setText(event.target.value)}
         />
+        <Check label={t.audit.all} value={showsAll} onChange={setShowsAll} />
       </div>
       <Loaded of={records} empty={<Empty title={query ? t.audit.noneSuch : t.audit.none} />}>
-        {(newest) => <Records key={query} query={first} newest={newest} />}
+        {(newest) => <Records key={first} query={first} newest={newest} />}
       </Loaded>
     </Page>
   );
@@ -89,7 +92,7 @@ function Record({ record }: { record: AuditRecord }) {
             <strong>{actionName(record.verb, t)}</strong> {named(record.object)}
             {record.reason && <small lang="en">{record.reason}</small>}
           </span>
-          <span className={`result ${record.result}`}>{t.results[record.result] ?? record.result}</span>
+          {!isIntent(record.verb) && <span className={`result ${record.result}`}>{t.results[record.result] ?? record.result}</span>}
         </summary>
         <Facts>
           <Fact name={t.audit.sequence}>{record.sequence}</Fact>

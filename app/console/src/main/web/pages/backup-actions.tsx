@@ -48,7 +48,7 @@ export function AddRepository({ onClose }: Closing) {
       <TextField {...field('name')} />
       <TextField {...field('address')} hint={isDirectory ? t.backups.directoryHint : t.backups.addressHint} />
       {isDirectory ? (
-        <Command text={`lumeo backup repository add ${quoted(name || 'NAME')} ${quoted(address)}`} />
+        <Command text={`lumeo backup init ${quoted(name || 'NAME')} ${quoted(address)}`} />
       ) : (
         <>
           <TextField {...field('accessKeyId')} />

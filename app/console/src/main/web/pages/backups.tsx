@@ -1,5 +1,5 @@
 import { refresh, useResource } from '../api/live.ts';
-import type { Backup, Task, Volume } from '../api/model.ts';
+import type { Backup, Schemas, Task, Volume } from '../api/model.ts';
 import type { History, LoadedRepository, Stored } from '../backups.ts';
 import { backupPath, belongsTo, isBackupTask, useRepositories } from '../backups.ts';
 import { bytes, moment } from '../format.ts';
@@ -45,6 +45,7 @@ function RepositoryLine({ repository: { name, address, policies, problem, list }
           <Link href={to('backups', name)}>{name}</Link>
         </strong>
         <p>{`${address} · ${policies.length > 0 ? t.backups.usedBy(policies.join(', ')) : t.backups.noPolicy}`}</p>
+        {list && <Usage repository={name} />}
         {problem && <Failure problem={problem} />}
       </div>
       <span>
@@ -54,6 +55,12 @@ function RepositoryLine({ repository: { name, address, policies, problem, list }
       </span>
     </li>
   );
+}
+
+function Usage({ repository }: { repository: string }) {
+  const { t } = useMessages();
+  const { data, problem } = useResource<Schemas['RepositoryUsage']>(to('repositories', repository, 'usage'));
+  return problem ? <Failure problem={problem} /> : data && <p>{t.backups.usage(bytes(data.sizeBytes), data.freeBytes === null ? null : bytes(data.freeBytes))}</p>;
 }
 
 /** Counts the damaged backups, or else the verified ones. */
@@ -137,6 +144,9 @@ export function RepositoryPage({ name }: { name: string }) {
         <Loaded of={content}>
           {({ backups, unreadable }) => (
             <>
+              <div className="calm">
+                <Usage repository={name} />
+              </div>
               {Object.entries(unreadable).map(([id, message]) => (
                 <div key={id} className="failure" role="alert">
                   <strong>{t.backups.damaged}</strong>

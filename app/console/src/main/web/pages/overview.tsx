@@ -12,6 +12,7 @@ import { useSession } from '../session.tsx';
 import { find, pageOf, useStorage } from '../storage.ts';
 import { useMessages } from '../messages/index.ts';
 import { Alerts } from './alerts.tsx';
+import { BackupOverview } from './backup-status.tsx';
 import { GrowVolume, canGrow } from './changes.tsx';
 import { Systems } from './hosts.tsx';
 import { ExtendPool } from './pools.tsx';
@@ -31,6 +32,7 @@ export function OverviewPage() {
               <ProblemSummary overview={all} />
             </Section>
             <FirstSteps />
+            <BackupOverview />
             <div className="two">
               <Section title={t.overview.capacity}>
                 <Capacity capacity={all.capacity} />

@@ -21,6 +21,7 @@ import { statusOf } from '../status.ts';
 import type { Located } from '../storage.ts';
 import { useMessages } from '../messages/index.ts';
 import { Alerts, useActiveAlerts } from './alerts.tsx';
+import { PolicyBackups } from './backup-status.tsx';
 
 export function PoliciesPage() {
   const { t } = useMessages();
@@ -175,6 +176,7 @@ function Edited({ policy }: { policy: Policy }) {
           )}
         </Facts>
       </Section>
+      <PolicyBackups policy={policy} />
       <Section title={t.policies.when}>
         <fieldset className="policy" disabled={!may('operator')}>
           <legend className="unseen">{t.policies.when}</legend>

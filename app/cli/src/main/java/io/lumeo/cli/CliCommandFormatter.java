@@ -116,8 +116,7 @@ public final class CliCommandFormatter implements RemedyCommandFormatter {
       case IMPORT_CONFIG -> "config import";
       case COPY_SNAPSHOT -> "snapshot copy {name}";
       case COMPARE_COPIES -> "snapshot verify --copies {name}";
-      case CREATE_REPOSITORY -> "backup init";
-      case ADD_REPOSITORY -> "backup repository add";
+      case CREATE_REPOSITORY, ADD_REPOSITORY -> "backup init";
       case TRUST_REPOSITORY -> "backup repository trust {repository}";
       case ADOPT_POLICY -> "policy adopt {policy}";
       case CREATE_BACKUP -> "backup create";

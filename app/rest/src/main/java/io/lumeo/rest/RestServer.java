@@ -3,6 +3,8 @@ package io.lumeo.rest;
 import io.lumeo.accounts.AccountService;
 import io.lumeo.accounts.GroupRoleMapping;
 import io.lumeo.accounts.oidc.OidcClient;
+import io.lumeo.audit.AuditQuery;
+import io.lumeo.audit.AuditRecord;
 import io.lumeo.block.StorageException;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.ApiRoute;
@@ -29,6 +31,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Serves the REST API and the console over HTTP.
@@ -118,6 +121,7 @@ public final class RestServer implements AutoCloseable {
     private @Nullable AccountService accounts;
     private @Nullable OidcLoginFlow provider;
     private @Nullable TaskManager tasks;
+    private PolicyBackupTasks backups = new PolicyBackupTasks(_ -> List.of());
     private @Nullable IdempotencyCache replies;
     private @Nullable TlsListener open;
     private Set<InetAddress> proxies = Set.of();
@@ -187,6 +191,14 @@ public final class RestServer implements AutoCloseable {
       return this;
     }
 
+    /// Lists the backups of policies among the tasks.
+    ///
+    /// @param audit searches the recent audit records
+    public Builder policyBackups(Function<AuditQuery, List<AuditRecord>> audit) {
+      backups = new PolicyBackupTasks(audit);
+      return this;
+    }
+
     /// Audits all changes.
     public Builder auditor(RequestAuditor log) {
       auditor = log;
@@ -238,7 +250,7 @@ public final class RestServer implements AutoCloseable {
             new AccountEndpoints(accounts, provider, instance, version, isEncrypted, all).routes());
       }
       if (tasks != null) {
-        all.addAll(new TaskEndpoints(tasks).routes());
+        all.addAll(new TaskEndpoints(tasks, backups).routes());
       }
       groups.forEach(group -> all.addAll(group.routes()));
       return all;

@@ -3,15 +3,17 @@ package io.lumeo.rest;
 import static io.lumeo.http.HttpBodyType.many;
 import static io.lumeo.http.HttpBodyType.one;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.RequestContext;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 
 /// The REST routes for background tasks, running and ended.
-record TaskEndpoints(TaskManager tasks) implements EndpointGroup {
+record TaskEndpoints(TaskManager tasks, PolicyBackupTasks backups) implements EndpointGroup {
   static final String TASKS = "/api/v1/tasks";
   private static final String[] FILTER_FIELDS = {"state", "verb", "by"};
 
@@ -31,17 +33,27 @@ record TaskEndpoints(TaskManager tasks) implements EndpointGroup {
   private ApiResponse list(RequestContext call) throws IOException {
     return Paginator.of(
         call,
-        Paginator.filter(call, tasks.list(), FILTER_FIELDS),
+        Paginator.filter(
+            call,
+            Stream.concat(tasks.list().stream(), backups.list().stream()).toList(),
+            FILTER_FIELDS),
         TaskView::id,
         Comparator.reverseOrder());
   }
 
   private ApiResponse task(RequestContext call) throws IOException {
-    return ApiResponse.ok(tasks.task(call.pathParam("task")));
+    var id = call.pathParam("task");
+    var backup = backups.find(id);
+    return ApiResponse.ok(backup.isPresent() ? backup.get() : tasks.task(id));
   }
 
   private ApiResponse cancel(RequestContext call) throws IOException {
-    tasks.cancel(call.pathParam("task"));
+    var id = call.pathParam("task");
+    if (backups.find(id).isPresent()) {
+      throw new StorageException.Unsupported(
+          "task '%s' belongs to a policy; pause the policy to stop its backups".formatted(id));
+    }
+    tasks.cancel(id);
     return ApiResponse.noContent();
   }
 }

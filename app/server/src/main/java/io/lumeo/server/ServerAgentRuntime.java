@@ -230,6 +230,7 @@ public final class ServerAgentRuntime implements Closeable {
         .proxies(settings.proxies())
         .accounts(accounts)
         .tasks(tasks)
+        .policyBackups(state.audit()::find)
         .state(state.database(), clock)
         .auditor(new HttpAuditLogWriter(state.audit(), clock))
         .metrics(out -> watch.metrics(out, Set.of("lumeo_build_info")))

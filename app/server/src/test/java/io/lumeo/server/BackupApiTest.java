@@ -191,6 +191,43 @@ class BackupApiTest {
   }
 
   @Test
+  void theBackupsOfAPolicyShowInItsViewItsRepositoryAndTheTasks() throws Exception {
+    var policy = "/api/v1/policies/vol0";
+    var tasks = "/api/v1/tasks?by=policy:vol0&verb=backup.create&state=";
+    server.fill("vol0", 1 << 20);
+    assertThat(
+            server
+                .create(
+                    "POST",
+                    "/api/v1/policies",
+                    "{\"volumes\": [\"vol0\"], \"schedule\": \"@weekly\", \"backups\": [\"vault\"], \"backupRetention\": {\"daily\": 33}}")
+                .body())
+        .contains("\"daily\":33");
+
+    assertThat(server.create("POST", policy + "/run", "").body()).contains("backed up to");
+    await().until(() -> server.own("GET", policy, "").body().contains("\"backedUpAt\":\""));
+    assertThat(server.own("GET", VAULT + "/usage", "").field("sizeBytes")).matches("[1-9]\\d+");
+    assertThat(server.own("GET", "/api/v1/audit?summary=true", "").body())
+        .contains("backup.create")
+        .doesNotContain("begin.backup.create", "\"volume.mark", "volume.tag");
+    var done = server.own("GET", tasks + "done", "").body();
+    var task = "/api/v1/tasks/" + done.replaceFirst("(?s).*?\"id\":\"([^\"]+)\".*", "$1");
+    assertThat(server.own("GET", task, "").field("object"))
+        .startsWith("repositories/vault/snapshots/");
+    assertThat(server.own("DELETE", task, "").body()).contains("pause the policy");
+
+    Files.move(vault, directory.resolve("unmounted"));
+    // A second run within the same second takes no snapshot.
+    await()
+        .until(() -> {
+          server.own("POST", policy + "/run", "");
+          return server.own("GET", tasks + "failed", "").body().contains("is missing");
+        });
+    await().until(() -> server.own("GET", policy, "").body().contains("is missing"));
+    assertThat(server.own("GET", VAULT + "/usage", "").status()).isEqualTo(404);
+  }
+
+  @Test
   void aTokenForARepositoryReachesNoSystem() throws Exception {
     var token = bearer("operator", ", \"scopes\": [\"repositories/vault\"]");
     var body = json("system", "local", "volume", "vol0");

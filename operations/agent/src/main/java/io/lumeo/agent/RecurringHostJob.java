@@ -41,7 +41,7 @@ public record RecurringHostJob(Kind kind, String id) {
     return new RecurringHostJob(Kind.VERIFICATION, policy);
   }
 
-  /// Returns the job that replicates a policy's snapshots to another host.
+  /// Returns the job that replicates a policy's snapshots to another system.
   ///
   /// @param copies their id there
   public static RecurringHostJob copy(String copies) {

@@ -12,7 +12,7 @@ final class AuditIntentTracker {
   private final Map<Key, Deque<AuditRecord>> open = new HashMap<>();
 
   /// The key that links an intent to its outcome: the verb and the decision, or else the targets.
-  private record Key(String verb, List<String> subject) {
+  record Key(String verb, List<String> subject) {
     static Key of(AuditEntry entry) {
       return new Key(
           entry.change(), entry.decision().isEmpty() ? entry.targets() : List.of(entry.decision()));

@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
 /// @param retention values by their keys under `retention:`, such as `daily`
 /// @param backups the names of repositories to back up to, in addition to the present ones
 /// @param stoppedBackups the names of repositories to no longer back up to
+/// @param backupRetention counts by their keys under `retention:`, for the repositories in
+///   `backups`, or for all of the policy's if that is empty
 /// @param together whether its snapshots and backups form groups; by default, a new policy's do if
 ///   it names several volumes
 public record PolicyChange(
@@ -26,6 +28,7 @@ public record PolicyChange(
     @Nullable Boolean paused,
     List<String> backups,
     List<String> stoppedBackups,
+    Map<String, Object> backupRetention,
     @Nullable Boolean together) {
   /// A change that leaves the backups as they are.
   public PolicyChange(
@@ -36,7 +39,9 @@ public record PolicyChange(
       @Nullable Integer keep,
       Map<String, Object> retention,
       @Nullable Boolean paused) {
-    this(volumes, schedule, zone, title, keep, retention, paused, List.of(), List.of(), null);
+    this(
+        volumes, schedule, zone, title, keep, retention, paused, List.of(), List.of(), Map.of(),
+        null);
   }
 
   public static PolicyChange pause(boolean paused) {
@@ -46,6 +51,21 @@ public record PolicyChange(
   /// Returns a copy with other volume selectors.
   public PolicyChange withVolumes(List<VolumeSelector> volumes) {
     return new PolicyChange(
-        volumes, schedule, zone, title, keep, retention, paused, backups, stoppedBackups, together);
+        volumes,
+        schedule,
+        zone,
+        title,
+        keep,
+        retention,
+        paused,
+        backups,
+        stoppedBackups,
+        backupRetention,
+        together);
+  }
+
+  /// Whether it changes where backups go or how long they stay.
+  public boolean changesBackups() {
+    return !(backups.isEmpty() && stoppedBackups.isEmpty() && backupRetention.isEmpty());
   }
 }

@@ -127,7 +127,7 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
     if (!retention.isEmpty()) {
       policy.put("retention", retention);
     }
-    if (!requested.backups().isEmpty() || !requested.stoppedBackups().isEmpty()) {
+    if (requested.changesBackups()) {
       policy.put("backups", backups(requested, List.of()));
     }
     return policies().add(policy);
@@ -182,7 +182,7 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
     var retention = retention(requested.keep(), requested, policy.retention());
     var keys = settings(requested);
     retention.forEach((key, value) -> keys.put("retention." + key, value));
-    if (!requested.backups().isEmpty() || !requested.stoppedBackups().isEmpty()) {
+    if (requested.changesBackups()) {
       keys.put(
           "backups",
           backups(
@@ -238,7 +238,7 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
   }
 
   private List<Object> backups(PolicyChange requested, List<?> present)
-      throws StorageSystemException.NotFound {
+      throws StorageSystemException {
     var all = new ArrayList<Object>(present);
     for (var name : requested.stoppedBackups()) {
       if (!all.removeIf(item -> item instanceof Map<?, ?> keys && name.equals(keys.get("name")))) {
@@ -248,6 +248,10 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
       }
     }
     for (var name : requested.backups()) {
+      if (all.stream()
+          .anyMatch(item -> item instanceof Map<?, ?> keys && name.equals(keys.get("name")))) {
+        continue;
+      }
       if (configuration.repositories().stream().noneMatch(named -> named.name().equals(name))) {
         throw new StorageSystemException.NotFound(
             "no repository is named '%s'".formatted(ConfigErrorText.sanitize(name)),
@@ -255,12 +259,32 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
                 .of()
                 .withInstruction("add it with '{command} NAME ADDRESS'"));
       }
-      if (all.stream()
-          .noneMatch(item -> item instanceof Map<?, ?> keys && name.equals(keys.get("name")))) {
-        all.add(Map.of("name", name));
+      all.add(Map.of("name", name));
+    }
+    if (!requested.backupRetention().isEmpty()) {
+      if (all.isEmpty()) {
+        throw new StorageSystemException.InvalidArgument(
+            "these retention rules are for backups, and the policy makes none; specify a repository, or set the number of snapshots to keep instead");
       }
+      all.replaceAll(item ->
+          item instanceof Map<?, ?> keys
+                  && (requested.backups().isEmpty()
+                      || requested.backups().contains(String.valueOf(keys.get("name"))))
+              ? withRetention(keys, requested.backupRetention())
+              : item);
     }
     return all;
+  }
+
+  private static Map<Object, Object> withRetention(Map<?, ?> entry, Map<String, Object> counts) {
+    var retention = new LinkedHashMap<Object, Object>();
+    if (entry.get("retention") instanceof Map<?, ?> present) {
+      retention.putAll(present);
+    }
+    retention.putAll(counts);
+    var changed = new LinkedHashMap<Object, Object>(entry);
+    changed.put("retention", retention);
+    return changed;
   }
 
   private Optional<PolicySettings> find(String id) {

@@ -76,6 +76,7 @@ class ConfigurationImporterTest {
             null,
             List.of("usb", "nas"),
             List.of(),
+            Map.of(),
             null);
 
     var changed = parse(new PolicyEditor(sources, parse(sources)).change("db", change));

@@ -323,7 +323,7 @@ class MachineLifeIT {
         rm $database/large*
         fstrim $database
         cp -r /etc/postgresql "$scratch"
-        RESTIC_PASSWORD=secret lumeo backup repository add offsite /srv/disk/repository
+        RESTIC_PASSWORD=secret lumeo backup init offsite /srv/disk/repository
         lumeo backup create tank:vol0 offsite
         lumeo policy set often --backup offsite
         await '[ $(ls /srv/disk/repository/snapshots | wc -l) -gt 1 ]'

@@ -19,10 +19,12 @@ import picocli.CommandLine.Mixin;
 @Command(name = "audit", synopsisSubcommandLabel = "COMMAND")
 record AuditCommands(CliSession session) {
 
-  @Command(name = "list", description = "List audit records, newest first.")
+  @Command(name = "list", description = "List the recorded operations, newest first.")
   void list(@Mixin CliConfigurationOptions options, @Mixin AuditFilterOptions filter)
       throws StorageSystemException, IOException {
-    var found = new AuditService(session.context(options)).search(filter.filter());
+    var found =
+        new AuditService(session.context(options))
+            .search(filter.filter(options.output().isHumanReadable()));
     session.printer(options).list(found.lines(), columns(found.names()));
   }
 
@@ -34,7 +36,8 @@ record AuditCommands(CliSession session) {
         Column.text("SOURCE", AuditRow::source).ifWide(),
         Column.text("VERB", AuditRow::verb),
         Column.text("OBJECT", names::object),
-        Column.text("RESULT", AuditRow::result),
+        Column.text(
+            "RESULT", line -> line.verb().equals(line.change()) ? line.result() : "started"),
         Column.text("REASON", AuditRow::reason));
   }
 

@@ -47,12 +47,17 @@ final class AuditFilterOptions {
       description = "Maximum number of records (default: 50).")
   private int limit;
 
+  @Option(
+      names = {"-a", "--all"},
+      description = "Include start records and bookkeeping, as JSON and YAML always do.")
+  private boolean all;
+
   /// @throws StorageException.InvalidArgument if the limit is negative
-  AuditService.AuditFilter filter() throws StorageException {
+  AuditService.AuditFilter filter(boolean isTable) throws StorageException {
     if (limit < 0) {
       throw new StorageException.InvalidArgument(
           "--limit %d is negative; specify how many records to show".formatted(limit));
     }
-    return new AuditService.AuditFilter(since, actor, verb, target, result, limit);
+    return new AuditService.AuditFilter(since, actor, verb, target, result, limit, isTable && !all);
   }
 }

@@ -1,5 +1,6 @@
 package io.lumeo.cli.operations;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.CliConfigurationOptions;
 import io.lumeo.cli.CliSession;
@@ -14,6 +15,7 @@ import io.lumeo.service.backup.BackupService;
 import io.lumeo.service.backup.BackupView;
 import io.lumeo.service.backup.ClusterBackupView;
 import io.lumeo.service.backup.RepositoryOptions;
+import io.lumeo.service.backup.RepositorySpec;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
@@ -44,7 +46,7 @@ import picocli.CommandLine.TypeConversionException;
     })
 final class BackupCommands {
   static final String REPOSITORY =
-      "A name from 'lumeo backup repository add', a directory, s3://BUCKET/PREFIX or s3:https://HOST/BUCKET/PREFIX.";
+      "A name from 'lumeo backup init', a directory, s3://BUCKET/PREFIX or s3:https://HOST/BUCKET/PREFIX.";
   private static final String BACKUP = "VOLUME@SNAPSHOT, VOLUME@latest, or a backup ID.";
   private static final String UPLOAD_LIMIT = "Upload at most SIZE per second.";
   private static final String CACHE_SIZE =
@@ -108,14 +110,58 @@ final class BackupCommands {
 
   record RemovedLocks(int removed) {}
 
-  @Command(name = "init", description = "Create an empty repository.")
-  void init(
-      @Parameters(paramLabel = "REPOSITORY", description = REPOSITORY) String repository,
+  @Command(
+      name = "init",
+      description = "Create a repository or connect to one, and optionally name it.",
+      footer = {
+        "",
+        "With a new name, the password, and an S3 key in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, are stored in private files. Keep a copy of the password on another machine: without it, the backups are lost. Without a new name, this also replaces a lost repository, so check that its disk is mounted."
+      })
+  int init(
+      @Parameters(
+              index = "0",
+              paramLabel = "REPOSITORY",
+              description = "A name for policies and backup commands, or just the address.")
+          String repository,
+      @Parameters(
+              index = "1",
+              arity = "0..1",
+              paramLabel = "ADDRESS",
+              description =
+                  "For a new name: a directory, s3://BUCKET/PREFIX or s3:https://HOST/BUCKET/PREFIX.")
+          @Nullable String address,
+      @Option(names = "--upload-limit", paramLabel = "SIZE", description = UPLOAD_LIMIT)
+          @Nullable ByteSize uploadLimit,
       @Mixin PasswordOptions password,
-      @Mixin CliConfigurationOptions options)
+      @Mixin ConfigEditOptions options)
       throws StorageSystemException, IOException {
-    var name = backups(options).initialize(password.repository(repository, null));
-    session.printer(options).document(new RepositoryAddress(name), () -> {});
+    if (address == null) {
+      if (uploadLimit != null) {
+        throw new StorageException.InvalidArgument(
+            "--upload-limit is stored with a name; specify a name and an address");
+      }
+      var ready = backups(options).initialize(password.repository(repository, null));
+      return session.finish(
+          options,
+          "initialize the repository " + ready,
+          "the repository %s is ready".formatted(ready),
+          new RepositoryAddress(ready));
+    }
+    var variables = session.environment().environment();
+    var spec =
+        RepositorySpec.of(
+            repository,
+            address,
+            password.repository(address, null).password(variables),
+            uploadLimit == null ? null : uploadLimit.bytes(),
+            variables);
+    var added = backups(options).addRepository(spec, options.reason);
+    return session.finish(
+        options,
+        "add repository '%s' at %s".formatted(repository, added.address()),
+        "added repository '%1$s' at %2$s; use it with 'lumeo policy add VOLUME --daily --backup %1$s'"
+            .formatted(repository, added.address()),
+        added);
   }
 
   @Command(

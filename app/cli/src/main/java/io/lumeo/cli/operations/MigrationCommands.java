@@ -86,9 +86,7 @@ record MigrationCommands(CliSession session) {
     }
     var state =
         started.transferredBytes() == null
-            ? "the agent will transfer %s, and then keep copying changes"
-                .formatted(
-                    HumanFormat.bytes(status.pendingBytes() == null ? 0 : status.pendingBytes()))
+            ? agentProgress(status.pendingBytes())
             : ("%s transferred, up to date as of %s; no agent is running, so later"
                     + " changes are copied only when you repeat this command or finish the"
                     + " migration")
@@ -172,6 +170,15 @@ record MigrationCommands(CliSession session) {
           cancelled.notes().forEach(printer::line);
         });
     return ExitCode.OK.code();
+  }
+
+  /// The agent starts at once, and may have finished before the status is read.
+  static String agentProgress(@Nullable Long pendingBytes) {
+    if (pendingBytes != null && pendingBytes == 0) {
+      return "the copy is up to date, and the agent will transfer later changes";
+    }
+    return "the agent will transfer %s, and then keep copying changes"
+        .formatted(pendingBytes == null ? "its data" : HumanFormat.bytes(pendingBytes));
   }
 
   private MigrationLocator locator(ConfigEditOptions options, StorageAddress volume, boolean yes)

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -37,6 +38,7 @@ record PolicyCommands(CliSession session) {
           Column.text("LAST", PolicySummary::last),
           Column.text(
               "RESULT", line -> line.backupsFailing() ? "backups failing" : line.lastResult()),
+          Column.text("LAST BACKUP", PolicySummary::lastBackup),
           Column.text("COPIED UP TO", PolicySummary::copied));
 
   private static final List<Column<UpcomingPolicyRun>> NEXT =
@@ -88,8 +90,7 @@ record PolicyCommands(CliSession session) {
         && settings.zone() == null
         && settings.keep() == null
         && settings.together() == null
-        && settings.backups().isEmpty()
-        && settings.stoppedBackups().isEmpty()
+        && !settings.changesBackups()
         && settings.retention().isEmpty()) {
       throw new StorageException.InvalidArgument(
           "specify a setting to change, such as --daily or --keep 48");
@@ -227,17 +228,25 @@ record PolicyCommands(CliSession session) {
     }
     var schedule = policy.schedule().replaceFirst("^@", "");
     var keeps = String.join(", ", policy.keeps());
+    var backups =
+        edited.backupRetention().entrySet().stream()
+            .map(rules ->
+                "; it backs up to %s, which keeps %s"
+                    .formatted(rules.getKey(), String.join(", ", rules.getValue())))
+            .collect(Collectors.joining());
     if (!policy.enabled()) {
       return hasNewSettings
           ? "policy '%s' is changed and stays paused; once resumed it takes snapshots %s and keeps %s"
-              .formatted(id, schedule, keeps)
-          : "policy '%s' is paused: it takes and deletes no snapshots".formatted(id);
+                  .formatted(id, schedule, keeps)
+              + backups
+          : "policy '%s' is paused: it takes and deletes no snapshots".formatted(id)
+              + (backups.isEmpty() ? "" : ", and makes no backups");
     }
     var next =
         edited.hasAgent()
             ? "the next at " + policy.next().truncatedTo(ChronoUnit.SECONDS)
             : "the schedule begins when 'lumeo up' runs";
-    return "policy '%s' takes snapshots %s%s and keeps %s; %s"
-        .formatted(id, schedule, policy.backups().isEmpty() ? "" : ", backs them up,", keeps, next);
+    return "policy '%s' takes snapshots %s and keeps %s; %s".formatted(id, schedule, keeps, next)
+        + backups;
   }
 }

@@ -3,9 +3,11 @@ package io.lumeo.cli.operations;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.PolicyChange;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -52,8 +54,44 @@ final class PolicyOptions extends ConfigEditOptions {
       names = "--backup",
       paramLabel = "NAME",
       description =
-          "Back up each snapshot to a repository from 'lumeo backup repository add', which keeps 7 daily, 4 weekly and 12 monthly backups.")
+          "Back up each snapshot to a repository from 'lumeo backup init'. The --keep-* options then apply only to it.")
   private List<String> backups = new ArrayList<>();
+
+  @Option(
+      names = "--keep-last",
+      paramLabel = "N",
+      description = "Number of latest backups to keep (initially 0).")
+  private @Nullable Integer keepLast;
+
+  @Option(
+      names = "--keep-hourly",
+      paramLabel = "N",
+      description = "Number of hourly backups to keep (initially 0).")
+  private @Nullable Integer keepHourly;
+
+  @Option(
+      names = "--keep-daily",
+      paramLabel = "N",
+      description = "Number of daily backups to keep (initially 7).")
+  private @Nullable Integer keepDaily;
+
+  @Option(
+      names = "--keep-weekly",
+      paramLabel = "N",
+      description = "Number of weekly backups to keep (initially 4).")
+  private @Nullable Integer keepWeekly;
+
+  @Option(
+      names = "--keep-monthly",
+      paramLabel = "N",
+      description = "Number of monthly backups to keep (initially 12).")
+  private @Nullable Integer keepMonthly;
+
+  @Option(
+      names = "--keep-yearly",
+      paramLabel = "N",
+      description = "Number of yearly backups to keep (initially 0).")
+  private @Nullable Integer keepYearly;
 
   @Option(
       names = "--stop-backup",
@@ -99,6 +137,18 @@ final class PolicyOptions extends ConfigEditOptions {
         null,
         backups,
         stoppedBackups,
+        backupRetention(),
         together);
+  }
+
+  private Map<String, Object> backupRetention() {
+    var counts = new LinkedHashMap<String, Object>();
+    Optional.ofNullable(keepLast).ifPresent(count -> counts.put("last", count));
+    Optional.ofNullable(keepHourly).ifPresent(count -> counts.put("hourly", count));
+    Optional.ofNullable(keepDaily).ifPresent(count -> counts.put("daily", count));
+    Optional.ofNullable(keepWeekly).ifPresent(count -> counts.put("weekly", count));
+    Optional.ofNullable(keepMonthly).ifPresent(count -> counts.put("monthly", count));
+    Optional.ofNullable(keepYearly).ifPresent(count -> counts.put("yearly", count));
+    return counts;
   }
 }

@@ -1,28 +1,33 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.CliConfigurationOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ResultPrinter.Column;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.backup.BackupService;
-import io.lumeo.service.backup.RepositorySpec;
-import io.lumeo.service.backup.RepositoryView;
+import io.lumeo.service.backup.RepositoryOptions;
+import io.lumeo.service.backup.RepositoryUsage;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /// `lumeo backup repository`: the named repositories of a configuration.
 @Command(name = "repository", synopsisSubcommandLabel = "COMMAND")
 final class RepositoryCommands {
-  private static final List<Column<RepositoryView>> COLUMNS =
+  private static final List<Column<RepositoryRow>> COLUMNS =
       List.of(
-          Column.text("NAME", RepositoryView::name),
-          Column.text("ADDRESS", RepositoryView::address),
+          Column.text("NAME", RepositoryRow::name),
+          Column.text("ADDRESS", RepositoryRow::address),
+          Column.number(
+              "SIZE",
+              one ->
+                  one.usage() == null ? "unavailable" : HumanFormat.bytes(one.usage().sizeBytes())),
+          Column.number("FREE", one -> one.usage() == null ? null : free(one.usage())),
           Column.text("POLICIES", one -> String.join(", ", one.policies())));
 
   private final CliSession session;
@@ -31,52 +36,32 @@ final class RepositoryCommands {
     this.session = session;
   }
 
-  @Command(
-      name = "add",
-      description = "Add a named repository, and create it if needed.",
-      footer = {
-        "",
-        "The password, and an S3 key in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, are stored in private files. Keep a copy of the password on another machine: without it, the backups are lost."
-      })
-  int add(
-      @Parameters(
-              index = "0",
-              paramLabel = "NAME",
-              description = "Name for policies and backup commands.")
-          String name,
-      @Parameters(
-              index = "1",
-              paramLabel = "ADDRESS",
-              description = "A directory, s3://BUCKET/PREFIX or s3:https://HOST/BUCKET/PREFIX.")
-          String address,
-      @Option(
-              names = "--upload-limit",
-              paramLabel = "SIZE",
-              description = "Upload at most SIZE per second.")
-          @Nullable ByteSize uploadLimit,
-      @Mixin PasswordOptions password,
-      @Mixin ConfigEditOptions options)
-      throws StorageSystemException, IOException {
-    var variables = session.environment().environment();
-    var spec =
-        RepositorySpec.of(
-            name,
-            address,
-            password.repository(address, null).password(variables),
-            uploadLimit == null ? null : uploadLimit.bytes(),
-            variables);
-    var added = backups(options).addRepository(spec, options.reason);
-    return session.finish(
-        options,
-        "add repository '%s' at %s".formatted(name, added.address()),
-        "added repository '%1$s' at %2$s; use it with 'lumeo policy add VOLUME --daily --backup %1$s'"
-            .formatted(name, added.address()),
-        added);
-  }
+  /// A repository with its space.
+  ///
+  /// @param usage null if it is unavailable
+  public record RepositoryRow(
+      String name,
+      String address,
+      List<String> policies,
+      boolean named,
+      @Nullable RepositoryUsage usage) {}
 
-  @Command(name = "list", description = "List the configured repositories.")
+  @Command(
+      name = "list",
+      description = "List the named repositories, with their size and free space.")
   void list(@Mixin CliConfigurationOptions options) throws IOException {
-    session.printer(options).list(backups(options).repositories(), COLUMNS);
+    var service = backups(options);
+    var rows = new ArrayList<RepositoryRow>();
+    for (var one : service.repositories()) {
+      RepositoryUsage usage = null;
+      try {
+        usage = service.usage(new RepositoryOptions(one.address(), null, null, null, false));
+      } catch (StorageSystemException failure) {
+        session.console().warn("%s: %s".formatted(one.name(), failure.getMessage()));
+      }
+      rows.add(new RepositoryRow(one.name(), one.address(), one.policies(), one.named(), usage));
+    }
+    session.printer(options).list(rows, COLUMNS);
   }
 
   @Command(name = "remove", description = "Remove a repository's name; its backups stay.")
@@ -115,5 +100,9 @@ final class RepositoryCommands {
 
   private BackupService backups(CliConfigurationOptions options) {
     return new BackupService(session.context(options));
+  }
+
+  private static String free(RepositoryUsage usage) {
+    return usage.freeBytes() == null ? "not reported by S3" : HumanFormat.bytes(usage.freeBytes());
   }
 }

@@ -271,4 +271,11 @@ class MigrationCommandsTest {
             "is now here:vg/mail, at /dev/vg/mail", "delete it with the tool that created it");
     assertThat(lumeo.ok("plan list --system here")).doesNotContain("rename");
   }
+
+  @Test
+  void aFinishedOrUnknownTransferIsNotAnnouncedAsZeroBytes() {
+    assertThat(MigrationCommands.agentProgress(0L)).startsWith("the copy is up to date");
+    assertThat(MigrationCommands.agentProgress(null)).contains("will transfer its data");
+    assertThat(MigrationCommands.agentProgress(69L << 20)).contains("will transfer 69 MiB");
+  }
 }

@@ -169,14 +169,14 @@ class NativePoolOperationsTest {
     lumeo.ok("trash restore scratch --dir " + pool);
     lumeo.ok("volume rename web www --keep-references --dir " + pool);
 
-    assertThat(lumeo.ok("audit list"))
+    assertThat(lumeo.ok("audit list --all"))
         .containsPattern(" volume.create +photos +done")
         .containsPattern(" snapshot.create +photos \\(\\+1\\) +done")
-        .containsPattern(" begin.volume.delete +scratch +done")
+        .containsPattern(" begin.volume.delete +scratch +started")
         .contains("'scratch' is in the trash until", "'scratch' is restored")
         .doesNotContain("lumeo-trash-")
         .doesNotContainPattern("[0-9a-f-]{36}");
-    assertThat(lumeo.ok("audit list --target photos"))
+    assertThat(lumeo.ok("audit list --all --target photos"))
         .containsSubsequence(" snapshot.create", " begin.snapshot.create", " volume.create")
         .doesNotContain("scratch");
     assertThat(lumeo.ok("audit list --target monday")).contains(" snapshot.create");

@@ -6,6 +6,7 @@ import io.lumeo.cli.lvm.HostFixture;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -134,5 +135,57 @@ class PolicyEditingTest {
     lumeo.ok("policy add photos --hourly");
 
     assertThat(other).exists();
+  }
+
+  @Test
+  void backupRetentionChangesOnlyTheGivenRulesOfTheGivenRepositories() {
+    lumeo.now = Instant.now(); // the pool dates its snapshots by the real clock
+
+    lumeo.environment.put("RESTIC_PASSWORD", "secret");
+    init("usb " + directory.resolve("usb"));
+    init("nas " + directory.resolve("nas"));
+    lumeo.fails(2, "the policy makes none", "policy add photos --daily --keep-daily 14");
+    lumeo.ok("policy add photos --daily --backup usb --backup nas --keep-daily 14");
+
+    assertThat(lumeo.ok("policy set photos --backup nas --keep-weekly 0 --keep-yearly 3"))
+        .contains(
+            "keeps the last 7",
+            "usb, which keeps 14 daily, 4 weekly, 12 monthly, never",
+            "nas, which keeps 14 daily, 12 monthly, 3 yearly");
+    lumeo.ok("policy run photos");
+    lumeo.fails(2, "may delete some", "policy set photos --keep-daily 1");
+    assertThat(lumeo.ok("policy list")).containsPattern("done +20\\d\\d-");
+    assertThat(lumeo.ok("audit list"))
+        .contains("backup.create")
+        .doesNotContain("begin.", "volume.tag", "volume.mark");
+    assertThat(lumeo.ok("audit list --all")).contains("begin.volume.mark");
+    assertThat(lumeo.ok("policy pause photos")).contains("makes no backups");
+  }
+
+  @Test
+  void initCreatesOrConnectsButNamesNoMissingRepository() throws IOException {
+    var disk = directory.resolve("disk");
+    lumeo.environment.put("RESTIC_PASSWORD", "secret");
+    assertThat(lumeo.run("backup", "init", "--dry-run", disk.toString()).out())
+        .startsWith("would initialize");
+    assertThat(disk).doesNotExist();
+    init(disk.toString());
+    init(disk.toString());
+    init("--upload-limit 1M usb --reason test " + disk);
+    assertThat(lumeo.ok("backup repository list")).containsPattern("usb .* 0 B +[\\d.]+ .iB");
+
+    Files.move(disk, directory.resolve("unmounted"));
+    assertThat(lumeo.run("backup", "repository", "list").out()).contains("unavailable");
+    lumeo.fails(3, "check that its disk is mounted", "backup init again " + disk);
+    assertThat(disk).doesNotExist();
+
+    init(directory.resolve("other").toString());
+    Files.move(directory.resolve("other"), disk);
+    lumeo.fails(4, "not the repository that earlier backups went to", "backup init " + disk);
+  }
+
+  private void init(String arguments) {
+    var outcome = lumeo.run(("backup init " + arguments).split(" "));
+    assertThat(outcome.exitCode()).as(outcome.err()).isZero();
   }
 }

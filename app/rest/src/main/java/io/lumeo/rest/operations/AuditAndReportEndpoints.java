@@ -53,6 +53,7 @@ public final class AuditAndReportEndpoints implements EndpointGroup {
             .queryParam("verb", "string")
             .queryParam("result", "string")
             .queryParam("text", "string")
+            .queryParam("summary", "boolean")
             .produces(HttpBodyType.many(AuditView.class)),
         ApiRoute.of("POST", AUDIT + "/verify", "verifies the audit log's hash chain", _ -> verify())
             .readOnly()
@@ -137,7 +138,9 @@ public final class AuditAndReportEndpoints implements EndpointGroup {
             call.number("after").map(OptionalLong::of).orElse(OptionalLong.empty()),
             call.query("text"),
             (int) limit);
-    var page = monitoring.searchAudit(query).stream().map(AuditView::of).toList();
+    var records =
+        call.flag("summary") ? monitoring.summarizeAudit(query) : monitoring.searchAudit(query);
+    var page = records.stream().map(AuditView::of).toList();
     return page.size() < limit
         ? ApiResponse.ok(page)
         : ApiResponse.ok(page)

@@ -16,6 +16,7 @@ import io.lumeo.service.backup.BackupService;
 import io.lumeo.service.backup.BackupView;
 import io.lumeo.service.backup.RepositoryOptions;
 import io.lumeo.service.backup.RepositorySpec;
+import io.lumeo.service.backup.RepositoryUsage;
 import io.lumeo.service.backup.RepositoryView;
 import io.lumeo.service.backup.SnapshotCopyDestination;
 import io.lumeo.service.server.StorageSystemRegistry;
@@ -136,6 +137,12 @@ record BackupEndpoints(StorageSystemRegistry systems) implements EndpointGroup {
             .queryParam(ApiRoute.DRY_RUN, "boolean")
             .produces(HttpBodyType.one(RepositoryPruner.PruneResult.class))
             .storageChange(),
+        ApiRoute.of(
+                "GET",
+                REPOSITORY + "/usage",
+                "returns the size and free space of a repository",
+                call -> ApiResponse.ok(service(call).usage(repository(call))))
+            .produces(HttpBodyType.one(RepositoryUsage.class)),
         ApiRoute.of(
                 "GET",
                 REPOSITORY + "/backups",

@@ -5,6 +5,7 @@ import io.lumeo.configuration.PolicyChange;
 import io.lumeo.configuration.settings.RepositorySettings;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,8 @@ import org.jspecify.annotations.Nullable;
 /// @param keep the number of latest snapshots to keep
 /// @param retention the retention counts, instead of `keep`
 /// @param backups named repositories to back up to, in addition to the present ones
+/// @param backupRetention the counts to change for `backups`, or for all of the policy's
+///   repositories if that is empty
 /// @param together whether to snapshot and recover the volumes at one point in time; the default if
 ///   several are named
 public record PolicyEditRequest(
@@ -30,6 +33,7 @@ public record PolicyEditRequest(
     PolicyView.@Nullable RetentionView retention,
     @Nullable Boolean paused,
     List<String> backups,
+    PolicyView.@Nullable RetentionView backupRetention,
     @Nullable Boolean together) {
 
   public PolicyEditRequest {
@@ -49,6 +53,23 @@ public record PolicyEditRequest(
   }
 
   PolicyChange change() {
+    var backupCounts = counts(backupRetention);
+    backupCounts.remove("deletedVolumes", "never"); // a response has it, but backups do not
+    return new PolicyChange(
+        List.of(),
+        schedule,
+        zone,
+        title,
+        keep,
+        counts(retention),
+        paused,
+        backups,
+        List.of(),
+        backupCounts,
+        together);
+  }
+
+  private static Map<String, Object> counts(PolicyView.@Nullable RetentionView retention) {
     var counts = new LinkedHashMap<String, Object>();
     if (retention != null) {
       JsonRecordMapper.fields(retention)
@@ -61,7 +82,6 @@ public record PolicyEditRequest(
     if (counts.remove("deletedVolumeDays") instanceof Integer days) {
       counts.put("deletedVolumes", days == 0 ? "never" : days + "d");
     }
-    return new PolicyChange(
-        List.of(), schedule, zone, title, keep, counts, paused, backups, List.of(), together);
+    return counts;
   }
 }

@@ -1,5 +1,6 @@
 package io.lumeo.rest.operations;
 
+import io.lumeo.agent.runs.BackupStatus;
 import io.lumeo.agent.runs.PolicyStatus;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionExplanation;
@@ -17,6 +18,7 @@ import io.lumeo.policies.JobSchedule;
 import io.lumeo.policies.RetentionCalendarPeriod;
 import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.policies.RetentionPreview;
+import io.lumeo.problem.Problem;
 import io.lumeo.rest.EndpointGroup;
 import io.lumeo.rest.Paginator;
 import io.lumeo.rest.operations.PolicyView.ReplicationView;
@@ -26,6 +28,7 @@ import io.lumeo.service.policy.PolicyService;
 import io.lumeo.service.server.AgentFacade;
 import io.lumeo.service.server.StorageSystemRegistry;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -102,7 +105,7 @@ record PolicyEndpoints(AgentFacade managed, StorageSystemRegistry systems)
     var resolved = ResolvedPolicy.of(managed.configuration().policy(id));
     var status = new PolicyService(HttpUserInteraction.context(systems, call)).status(id);
     var settings = resolved.settings();
-    var rules = settings.retention();
+
     return new PolicyView(
         settings.id(),
         settings.title().isEmpty() ? settings.id() : settings.title(),
@@ -110,23 +113,50 @@ record PolicyEndpoints(AgentFacade managed, StorageSystemRegistry systems)
         settings.timetable().schedule(),
         settings.timetable().zone().getId(),
         settings.timetable().jitter().toSeconds(),
-        new RetentionView(
-            rules.count(RetentionCalendarPeriod.HOUR),
-            rules.count(RetentionCalendarPeriod.DAY),
-            rules.count(RetentionCalendarPeriod.WEEK),
-            rules.count(RetentionCalendarPeriod.MONTH),
-            rules.count(RetentionCalendarPeriod.QUARTER),
-            rules.count(RetentionCalendarPeriod.YEAR),
-            rules.last(),
-            rules.minimum(),
-            rules.deletedVolumes() == null
-                ? 0
-                : (int) rules.deletedVolumes().plusDays(1).minusNanos(1).toDays()),
+        retentionView(settings.retention()),
         settings.volumes().stream().map(VolumeSelector::toString).toList(),
         selected(resolved),
         status.lastRun(),
         copies(resolved, status),
+        status.backups().stream().map(one -> backups(resolved, one)).toList(),
         UpcomingPolicyRun.of(resolved.id(), resolved.timetable(), managed.now(), RUNS_SHOWN));
+  }
+
+  private static RetentionView retentionView(RetentionPolicy rules) {
+    return new RetentionView(
+        rules.count(RetentionCalendarPeriod.HOUR),
+        rules.count(RetentionCalendarPeriod.DAY),
+        rules.count(RetentionCalendarPeriod.WEEK),
+        rules.count(RetentionCalendarPeriod.MONTH),
+        rules.count(RetentionCalendarPeriod.QUARTER),
+        rules.count(RetentionCalendarPeriod.YEAR),
+        rules.last(),
+        rules.minimum(),
+        rules.deletedVolumes() == null
+            ? 0
+            : (int) rules.deletedVolumes().plusDays(1).minusNanos(1).toDays());
+  }
+
+  private PolicyView.PolicyBackupsView backups(ResolvedPolicy resolved, BackupStatus status) {
+    var settings = status.settings();
+    var oldest = managed.now().minus(settings.maximumAge());
+    var volumes = new ArrayList<PolicyView.VolumeBackupState>();
+    for (var seen : managed.inventories()) {
+      for (var volume : resolved.volumes(seen.system(), seen)) {
+        var last = VolumeTags.lastBackupIn(volume.tags(), settings.id()).orElse(null);
+        volumes.add(
+            new PolicyView.VolumeBackupState(
+                seen.system(),
+                seen.displayNameOf(volume),
+                last,
+                last != null && last.isBefore(oldest)));
+      }
+    }
+    return new PolicyView.PolicyBackupsView(
+        settings.name(),
+        retentionView(settings.retention()),
+        status.failures().stream().map(Problem::detail).distinct().toList(),
+        volumes);
   }
 
   private List<String> selected(ResolvedPolicy resolved) {

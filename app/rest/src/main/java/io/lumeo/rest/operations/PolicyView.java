@@ -25,6 +25,7 @@ public record PolicyView(
     List<String> volumes,
     PolicyStatus.@Nullable LastRun lastRun,
     List<ReplicationView> copies,
+    List<PolicyBackupsView> backups,
     List<UpcomingPolicyRun> next) {
 
   /// The replication status from one system to another.
@@ -32,6 +33,22 @@ public record PolicyView(
   /// @param upTo the time up to which all snapshots are replicated; null if none is
   public record ReplicationView(
       String system, String target, @Nullable String pool, @Nullable Instant upTo) {}
+
+  /// The backups of a policy in one repository.
+  ///
+  /// @param problems the open failures of its backups, verifications, prunes and drills
+  public record PolicyBackupsView(
+      String repository,
+      RetentionView retention,
+      List<String> problems,
+      List<VolumeBackupState> volumes) {}
+
+  /// The last good backup of one of a policy's volumes in one repository.
+  ///
+  /// @param backedUpAt null if there is none
+  /// @param overdue whether it is older than the policy's `maximumAge`
+  public record VolumeBackupState(
+      String system, String name, @Nullable Instant backedUpAt, boolean overdue) {}
 
   /// The number of snapshots that each rule keeps; 0 disables a rule.
   ///

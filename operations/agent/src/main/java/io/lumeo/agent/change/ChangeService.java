@@ -3,12 +3,14 @@ package io.lumeo.agent.change;
 import io.lumeo.agent.InstrumentedCommandRunner;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.audit.AuditSummary;
 import io.lumeo.audit.ExecutedCommand;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.ChangeAuditContext;
 import io.lumeo.storage.plan.Plan;
@@ -199,7 +201,13 @@ public final class ChangeService {
                     intent,
                     plan,
                     seen,
-                    () -> system.apply(plan, request.progress));
+                    () ->
+                        AuditSummary.BOOKKEEPING.equals(request.verb)
+                            ? new ChangeAuditContext(
+                                    intent.verb(),
+                                    "%s: %s".formatted(intent.actor(), request.author.reason()))
+                                .apply(system, plan, request.progress)
+                            : system.apply(plan, request.progress));
         return new ChangeResult(plan, seen, Optional.of(outcome));
       } catch (StorageSystemException.StalePlan moved) {
         if (isPlanSeen || attempt == MAX_ATTEMPTS) {
@@ -210,13 +218,20 @@ public final class ChangeService {
     }
   }
 
-  /// Applies a fixed change without confirmation. Not for a dry run.
+  /// Applies a fixed change without confirmation. A change of internal tags is recorded as
+  /// bookkeeping. Not for a dry run.
   ///
   /// @throws StorageSystemException if the change fails or cannot be recorded
   public PlanOutcome change(StorageSystem system, ChangeAuthor author, Change change)
       throws StorageSystemException {
+    var request = new ChangeRequest(system, author, change);
+    if (change instanceof Change.SetTags tags
+        && Stream.concat(tags.add().stream(), tags.remove().stream())
+            .allMatch(VolumeTags::isInternal)) {
+      request.recordedAs(AuditSummary.BOOKKEEPING);
+    }
     try {
-      return change(new ChangeRequest(system, author, change)).outcome().orElseThrow();
+      return change(request).outcome().orElseThrow();
     } catch (IOException e) {
       throw new AssertionError("only a change factory or a confirmation throws this", e);
     }

@@ -29,6 +29,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -87,8 +88,17 @@ record BackupBacklog(BackupDestination destination) {
         due.stream()
             .map(snapshot -> VolumeBackup.historyOf(inventory, snapshot))
             .collect(Collectors.toSet());
+    List<VolumeBackup> existing;
+    try {
+      existing = expirable(histories);
+    } catch (StorageSystemException failure) {
+      if (!due.isEmpty() && !(failure instanceof Cancelled)) {
+        destination.run().recordFailure(destination.context().host(), settings().id(), failure);
+      }
+      throw failure;
+    }
     var failures = new ArrayList<StorageSystemException>();
-    for (var snapshot : releaseUnwanted(inventory, due, expirable(histories))) {
+    for (var snapshot : releaseUnwanted(inventory, due, existing)) {
       try {
         backUp(snapshot.uuid(), onDone);
       } catch (Cancelled | StorageSystemException.Unreachable stop) {
@@ -103,6 +113,26 @@ record BackupBacklog(BackupDestination destination) {
                 backup.name(), "its backup in %s has expired".formatted(settings().name())));
     if (!failures.isEmpty()) {
       throw failures.getFirst();
+    }
+  }
+
+  /// Reports the snapshots that another process backed up between two inventories.
+  void reportBackedUpBetween(Inventory before, Inventory after, BiConsumer<String, String> onDone)
+      throws StorageSystemException {
+    Predicate<Volume> isReleased =
+        snapshot -> !snapshot.tags().contains(VolumeTags.hold(settings().id()));
+    var repository = destination.repository().name();
+    for (var backup :
+        destination.backups(
+            one -> before.volume(one.snapshotUuid()).filter(isReleased).isEmpty())) {
+      after
+          .volume(backup.snapshotUuid())
+          .filter(isReleased)
+          .ifPresent(snapshot ->
+              onDone.accept(
+                  after.displayNameOf(snapshot),
+                  "backed up to %s as %s (%s) by the agent"
+                      .formatted(repository, backup.name(), backup.shortId())));
     }
   }
 

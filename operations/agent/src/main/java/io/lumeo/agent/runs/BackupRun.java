@@ -3,6 +3,8 @@ package io.lumeo.agent.runs;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.backup.RecoveryManifestBuilder;
 import io.lumeo.agent.backup.RepositorySession;
+import io.lumeo.agent.change.AuditIntent;
+import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
 import io.lumeo.common.text.HumanFormat;
@@ -21,11 +23,14 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// Creates backups on behalf of an author, and records that in the audit log.
 ///
 /// @param configuration is backed up with each volume; empty if none covers the system
 public record BackupRun(SnapshotCopyRun audit, Optional<Configuration> configuration) {
+  private static final String VERB = "backup.create";
+
   /// Backs up a snapshot.
   ///
   /// @param inventory the host's inventory, which contains the snapshot
@@ -42,9 +47,12 @@ public record BackupRun(SnapshotCopyRun audit, Optional<Configuration> configura
     var repository = session.repository();
     var name = inventory.distinctNameOf(snapshot);
     return audit.recorded(
-        "backup.create",
-        host,
-        snapshot.uuid(),
+        intent(
+                host,
+                Stream.concat(Stream.of(snapshot.uuid()), Stream.ofNullable(options.policy()))
+                    .toList())
+            .withName(snapshot.name()),
+        VERB + "-" + snapshot.uuid(),
         "%s to %s".formatted(name, repository.name()),
         () -> {
           SnapshotCopyRun.checkReadable(host);
@@ -72,6 +80,19 @@ public record BackupRun(SnapshotCopyRun audit, Optional<Configuration> configura
             HumanFormat.bytes(done.sentBytes()),
             done.base() == null ? "" : ", incremental from " + done.base(),
             SnapshotCopyRun.suffix(done.warnings()));
+  }
+
+  /// Records that the backups to a policy's destination could not begin.
+  void recordFailure(ManagedHost host, String destination, StorageSystemException failure)
+      throws IOException {
+    audit
+        .recorder()
+        .recordEvent(intent(host, List.of(destination)), AuditResult.FAILED, failure.getMessage());
+  }
+
+  private AuditIntent intent(ManagedHost host, List<String> targets) {
+    return new AuditIntent(
+        audit.author().actor(), audit.author().source(), VERB, host.name(), targets);
   }
 
   /// Repeating a backup repairs it, so it keeps its version and manifest. Only if the manifest is

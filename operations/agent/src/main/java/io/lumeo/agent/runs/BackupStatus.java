@@ -5,6 +5,7 @@ import io.lumeo.agent.JobRunRecord;
 import io.lumeo.agent.ProblemStore;
 import io.lumeo.configuration.settings.BackupSettings;
 import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.state.StateDatabase;
 import java.util.List;
 
@@ -27,5 +28,12 @@ public record BackupStatus(
         BackupScheduler.maintenanceJobs(settings).stream()
             .flatMap(job -> hosts.stream().flatMap(host -> runs.last(job, host).stream()))
             .toList());
+  }
+
+  /// The problems other than the notice about another installation's backups.
+  public List<Problem> failures() {
+    return problems.stream()
+        .filter(problem -> problem.code() != ProblemCode.BACKUP_OTHER_WRITER)
+        .toList();
   }
 }

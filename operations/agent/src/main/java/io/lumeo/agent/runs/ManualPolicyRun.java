@@ -15,6 +15,7 @@ import io.lumeo.storage.plan.PoolLockManager;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -71,11 +72,14 @@ public record ManualPolicyRun(int selected, JobRunReport created, JobRunReport d
   /// Backs up all snapshots that wait for one of the policy's repositories, regardless of its
   /// schedule.
   ///
+  /// @param before the inventory from before the run. The report includes what the agent has backed
+  ///   up since then
   /// @throws IOException if the audit log cannot be written
   public static JobRunReport backUp(
       JobRunContext context,
       ResolvedPolicy policy,
       BackupSettings settings,
+      Inventory before,
       ProgressMonitor progress,
       Consumer<String> warnings)
       throws IOException {
@@ -84,18 +88,18 @@ public record ManualPolicyRun(int selected, JobRunReport created, JobRunReport d
         var _ = awaitLock(destination)) {
       var inventory = context.system().basicInventory();
       var backlog = new BackupBacklog(destination);
-      backlog.backUp(
-          inventory,
-          backlog.releaseUnneeded(inventory),
+      BiConsumer<String, String> onDone =
           (name, summary) ->
-              report.add(name, new JobActionResult.Done(PlanOutcome.Result.DONE, summary)));
+              report.add(name, new JobActionResult.Done(PlanOutcome.Result.DONE, summary));
+      backlog.backUp(inventory, backlog.releaseUnneeded(inventory), onDone);
+      backlog.reportBackedUpBetween(before, inventory, onDone);
       destination.reconcile().ifPresent(warnings);
       if (report.lines().isEmpty()) {
         report.add(
             settings.name(),
             new JobActionResult.Done(
                 PlanOutcome.Result.UNCHANGED,
-                "no snapshot is waiting: all that its retention keeps are backed up"));
+                "no backup was made: there is no new snapshot that its retention would keep"));
       }
     } catch (StorageSystemException failure) {
       report.add(settings.name(), new JobActionResult.Failed(failure));

@@ -265,7 +265,8 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
         outcome);
   }
 
-  private <T> T recorded(
+  /// @param key identifies the work among all that is in progress
+  <T> T recorded(
       AuditIntent intent, String key, String title, Work<T> work, Function<T, String> outcome)
       throws StorageSystemException, IOException {
     var open = recorder.beginRead(intent, key, title);

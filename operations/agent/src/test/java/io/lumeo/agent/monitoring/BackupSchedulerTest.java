@@ -273,6 +273,7 @@ class BackupSchedulerTest {
                     fixture.on(AgentFixture.host(host)),
                     ResolvedPolicy.of(policy),
                     policy.backups().getFirst(),
+                    host.contents(),
                     ProgressMonitor.none(),
                     _ -> {})
                 .result();
@@ -281,6 +282,28 @@ class BackupSchedulerTest {
     assertThat(backupTimes()).containsExactly(daysAgo(0));
     Files.move(disk, directory.resolve("unmounted"));
     assertThat(run.call()).isEqualTo(JobRunRecord.Result.FAILED);
+  }
+
+  @Test
+  void aManualRunReportsTheBackupsThatTheAgentMadeFirst() throws Exception {
+    configure("0 12 * * *", "");
+    pass(1, Duration.ofDays(1));
+    var before = host.contents();
+    pass(1, Duration.ofDays(1));
+    var policy = configuration.policy("p");
+
+    var report =
+        ManualPolicyRun.backUp(
+            fixture.on(AgentFixture.host(host)),
+            ResolvedPolicy.of(policy),
+            policy.backups().getFirst(),
+            before,
+            ProgressMonitor.none(),
+            _ -> {});
+
+    assertThat(report.lines()).hasSize(1);
+    assertThat(report.lines().getFirst().result().message())
+        .contains("backed up to", BackupListing.read(repository).backups().getLast().shortId());
   }
 
   private void configure(String schedule, String more) throws Exception {

@@ -121,7 +121,7 @@ class SnapshotCopyRunTest {
     assertThat(fixture.results("snapshot.copy"))
         .containsExactly(AuditResult.DONE, AuditResult.DRY_RUN, AuditResult.DONE);
     assertThat(fixture.results("copy.begin")).containsExactly(AuditResult.DONE, AuditResult.DONE);
-    assertThat(fixture.records("volume.tag").getFirst().entry().reason())
+    assertThat(fixture.records("volume.mark").getFirst().entry().reason())
         .startsWith("requested by anna: ");
     assertThat(fixture.recorder().open("alpha")).isEmpty();
     assertThat(fixture.recorder().open("backup")).isEmpty();

@@ -130,6 +130,11 @@ public record BackupSettings(
     return hold.startsWith(policy + TO);
   }
 
+  /// The repository's name in the [#id] of a policy's backups; empty for any other text.
+  public static Optional<String> nameIn(String policy, String id) {
+    return isOf(policy, id) ? Optional.of(id.substring((policy + TO).length())) : Optional.empty();
+  }
+
   /// Fills in the repository, if these settings only name one.
   public BackupSettings resolve(List<RepositorySettings> repositories) {
     return repositories.stream()

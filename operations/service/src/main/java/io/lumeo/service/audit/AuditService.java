@@ -7,6 +7,7 @@ import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.audit.AuditSummary;
 import io.lumeo.audit.ExecutedCommand;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
@@ -95,13 +96,15 @@ public record AuditService(LocalServiceContext context) {
   ///
   /// @param verb a prefix if it ends with a dot
   /// @param target a name, an address or a UUID
+  /// @param summary whether to find [one record for each operation][AuditSummary]
   public record AuditFilter(
       @Nullable Duration since,
       @Nullable String actor,
       @Nullable String verb,
       @Nullable String target,
       @Nullable AuditResult result,
-      int limit) {
+      int limit,
+      boolean summary) {
 
     /// @param object a name or uuid of the [#target]; empty for any
     AuditQuery query(Optional<String> object, Instant now) {
@@ -137,14 +140,15 @@ public record AuditService(LocalServiceContext context) {
               configuration,
               Stream.concat(wanted.stream(), target.volume().stream())
                   .map(AuditNameResolver::queryByName)
-                  .toList());
+                  .toList(),
+              false);
       queries =
           target
               .objects(wanted, naming)
               .map(object -> filter.query(Optional.of(object), now))
               .toList();
     }
-    var lines = find(configuration, queries).stream().limit(limit).toList();
+    var lines = find(configuration, queries, filter.summary()).stream().limit(limit).toList();
     var names = new AuditNameResolver(Stream.concat(lines.stream(), naming.stream()).toList());
     return new AuditSearchResult(lines, names);
   }
@@ -172,19 +176,22 @@ public record AuditService(LocalServiceContext context) {
   }
 
   private boolean isRecorded(AuditTargetFilter target) throws IOException {
-    return !find(target.configuration(), List.of(AuditNameResolver.queryByTarget(target.path())))
+    return !find(
+            target.configuration(), List.of(AuditNameResolver.queryByTarget(target.path())), false)
         .isEmpty();
   }
 
   /// The records that match one of the queries, the latest first.
-  private List<AuditRow> find(Configuration configuration, List<AuditQuery> queries)
-      throws IOException {
+  private List<AuditRow> find(
+      Configuration configuration, List<AuditQuery> queries, boolean summary) throws IOException {
     var state = context.environment().openState(configuration, "audit");
     var found = new TreeMap<Long, AuditRow>();
     try (var database = state.orElse(null)) {
       if (database != null && Files.exists(configuration.audit().file())) {
+        AuditSummary.RecordSource log =
+            query -> AuditLog.search(Agent.locationOf(configuration), database, query);
         for (var query : queries) {
-          AuditLog.search(Agent.locationOf(configuration), database, query)
+          (summary ? AuditSummary.search(log, query) : log.search(query))
               .forEach(item -> found.put(item.sequence(), AuditRow.of(item)));
         }
       }

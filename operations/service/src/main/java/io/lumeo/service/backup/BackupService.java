@@ -13,6 +13,7 @@ import io.lumeo.copies.objects.ObjectLockRequest;
 import io.lumeo.copies.restic.RepositoryChecker;
 import io.lumeo.copies.restic.RepositoryPruner;
 import io.lumeo.copies.restic.ResticId;
+import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.ServiceContext;
@@ -81,6 +82,17 @@ public record BackupService(ServiceContext context) {
         .toList();
   }
 
+  /// Measures a repository by listing its files.
+  ///
+  /// @throws StorageSystemException if it is missing or inaccessible
+  /// @throws IOException if the configuration is unreadable or invalid
+  public RepositoryUsage usage(RepositoryOptions options)
+      throws StorageSystemException, IOException {
+    try (var session = options.open(context, "")) {
+      return RepositoryUsage.of(session.store());
+    }
+  }
+
   /// Opens or creates a repository, and adds it to the configuration.
   ///
   /// @param reason for the configuration history; may be empty
@@ -101,14 +113,18 @@ public record BackupService(ServiceContext context) {
     return new RepositoryConfigEditor(context).remove(name, reason);
   }
 
-  /// Creates a repository, even in place of a lost one, and returns its address.
+  /// Opens a repository or creates it, even in place of a lost one, and returns its address.
   ///
-  /// @throws StorageSystemException if it exists, or the store is inaccessible
+  /// @throws StorageSystemException if the store is inaccessible, the password is wrong, or earlier
+  ///   backups went to another repository than the one that is there
   /// @throws IOException if the configuration is unreadable or invalid
   public String initialize(RepositoryOptions options) throws StorageSystemException, IOException {
     try (var session = options.open(context, "")) {
-      session.create(context::warn);
-      if (hasState()) {
+      if (ResticRepository.exists(session.store())) {
+        session.catalog().requireExpected(session.store());
+      }
+      openOrCreate(context, session);
+      if (hasState() && !context.dryRun()) {
         session.trust();
         updateTags(session, session.list());
       }
@@ -307,6 +323,17 @@ public record BackupService(ServiceContext context) {
           session,
           all ? "remove all locks" : "remove stale locks",
           () -> repository.removeLocks(all));
+    }
+  }
+
+  /// Checks the password of an existing repository, or else creates one, unless this is a dry run.
+  static void openOrCreate(ServiceContext context, RepositorySession session)
+      throws StorageSystemException {
+    session.password();
+    if (ResticRepository.exists(session.store())) {
+      context.warn("using the existing repository " + session.repository().name());
+    } else if (!context.dryRun()) {
+      session.create(context::warn);
     }
   }
 

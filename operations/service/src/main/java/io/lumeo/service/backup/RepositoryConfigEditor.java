@@ -52,12 +52,10 @@ record RepositoryConfigEditor(ServiceContext context) {
       var preview = editor(store.sources()).add(keys);
       store.parse(preview);
       store.checkWritable(preview);
-      if (ResticRepository.exists(session.store())) {
-        session.repository();
-      } else if (session.catalog().requireExpected(session.store()).isEmpty()
-          && !context.dryRun()) {
-        session.create(context::warn);
+      if (!ResticRepository.exists(session.store())) {
+        session.catalog().requireExpected(session.store()); // its disk may not be mounted
       }
+      BackupService.openOrCreate(context, session);
       if (!context.dryRun()) {
         session.trust();
         spec.writeSecrets(secrets);

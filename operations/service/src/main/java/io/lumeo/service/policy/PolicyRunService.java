@@ -20,6 +20,7 @@ import io.lumeo.service.OperationResult;
 import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.change.EffectAuthorizer;
+import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -65,7 +66,7 @@ public record PolicyRunService(ServiceContext context) {
                 results(host, "snapshot.create", ended.created()).forEach(all::add);
                 results(host, "snapshot.delete", ended.deleted()).forEach(all::add);
                 if (ended.selected() > 0) {
-                  all.addAll(transfer(run, policy));
+                  all.addAll(transfer(run, policy, inventory));
                 }
                 return all;
               });
@@ -73,7 +74,7 @@ public record PolicyRunService(ServiceContext context) {
     }
   }
 
-  private List<OperationResult> transfer(JobRunContext run, ResolvedPolicy policy)
+  private List<OperationResult> transfer(JobRunContext run, ResolvedPolicy policy, Inventory before)
       throws IOException {
     var results = new ArrayList<OperationResult>();
     for (var settings : policy.settings().backups()) {
@@ -87,7 +88,7 @@ public record PolicyRunService(ServiceContext context) {
           results(
                   run.host(),
                   "backup.create",
-                  ManualPolicyRun.backUp(run, policy, settings, progress, context::warn))
+                  ManualPolicyRun.backUp(run, policy, settings, before, progress, context::warn))
               .forEach(results::add);
         }
       }

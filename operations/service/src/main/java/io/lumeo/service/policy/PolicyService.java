@@ -12,7 +12,7 @@ import io.lumeo.configuration.PolicyEditor;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.VolumeSelector;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
-import io.lumeo.problem.ProblemCode;
+import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ConfigurationStore;
@@ -30,7 +30,9 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +49,7 @@ public record PolicyService(ServiceContext context) {
   /// @param copied the time up to which all snapshots are replicated; null if none is
   /// @param backupsFailing whether a backup, or its verification, prune or drill, has an open
   ///   problem
+  /// @param lastBackup the time of its newest good backup; null if it has none
   public record PolicySummary(
       String id,
       String title,
@@ -58,7 +61,8 @@ public record PolicyService(ServiceContext context) {
       @Nullable Instant last,
       @Nullable String lastResult,
       @Nullable Instant copied,
-      boolean backupsFailing) {}
+      boolean backupsFailing,
+      @Nullable Instant lastBackup) {}
 
   /// All settings of a policy.
   public record PolicyDetails(
@@ -85,12 +89,14 @@ public record PolicyService(ServiceContext context) {
   ///
   /// @param action such as `add policy 'photos'`
   /// @param details of the policy afterwards; null if it is removed
+  /// @param backupRetention its rules by the name of the repository
   /// @param version of the active configuration; 0 in a dry run
   /// @param hasAgent whether an agent runs the policies; false in a dry run
   public record PolicyEditResult(
       String policy,
       String action,
       @Nullable PolicyDetails details,
+      Map<String, List<String>> backupRetention,
       int version,
       boolean hasAgent) {}
 
@@ -113,12 +119,13 @@ public record PolicyService(ServiceContext context) {
   /// @throws IOException if the configuration or the state database cannot be read
   public List<PolicySummary> list() throws StorageSystemException, IOException {
     var configuration = context.configuration();
+    var backups = new BackupCatalog(configuration.state(), context::warn).read().lastBackups();
     return context.withState(
         configuration,
         "runs",
         state ->
             configuration.policies().stream()
-                .map(policy -> summary(policy, status(state, configuration, policy)))
+                .map(policy -> summary(policy, status(state, configuration, policy), backups))
                 .toList());
   }
 
@@ -253,12 +260,20 @@ public record PolicyService(ServiceContext context) {
       var action = "%s policy '%s'".formatted(edited.verb(), id);
       var details =
           after.policyIds().contains(id) ? details(find(after, id), PolicyStatus.NONE) : null;
+      var retention = new LinkedHashMap<String, List<String>>();
+      if (details != null) {
+        after
+            .policy(id)
+            .backups()
+            .forEach(one -> retention.put(one.name(), one.retention().describe()));
+      }
       if (context.dryRun()) {
-        return new PolicyEditResult(id, action, details, 0, false);
+        return new PolicyEditResult(id, action, details, retention, 0, false);
       }
       var version =
           store.replace(editor.sources(), edited.sources(), reason.isEmpty() ? action : reason);
-      return new PolicyEditResult(id, action, details, version.number(), context.hasAgent(after));
+      return new PolicyEditResult(
+          id, action, details, retention, version.number(), context.hasAgent(after));
     }
   }
 
@@ -322,7 +337,8 @@ public record PolicyService(ServiceContext context) {
         nextRun(resolved));
   }
 
-  private PolicySummary summary(PolicySettings policy, PolicyStatus status) {
+  private PolicySummary summary(
+      PolicySettings policy, PolicyStatus status, List<BackupCatalog.LastBackup> lastBackups) {
     var last = status.lastRun();
     return new PolicySummary(
         policy.id(),
@@ -337,9 +353,13 @@ public record PolicyService(ServiceContext context) {
             ? null
             : last.result() == null ? "running" : JsonRecordMapper.enumName(last.result()),
         status.copiedUpTo().map(upTo -> upTo.truncatedTo(ChronoUnit.SECONDS)).orElse(null),
-        status.backups().stream()
-            .flatMap(backups -> backups.problems().stream())
-            .anyMatch(problem -> problem.code() != ProblemCode.BACKUP_OTHER_WRITER));
+        status.backups().stream().anyMatch(backups -> !backups.failures().isEmpty()),
+        lastBackups.stream()
+            .filter(backup ->
+                policy.backups().stream().anyMatch(one -> one.id().equals(backup.destination())))
+            .map(backup -> backup.takenAt().truncatedTo(ChronoUnit.SECONDS))
+            .max(Comparator.naturalOrder())
+            .orElse(null));
   }
 
   private Instant nextRun(ResolvedPolicy resolved) {

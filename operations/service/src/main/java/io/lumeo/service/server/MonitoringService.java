@@ -6,6 +6,7 @@ import io.lumeo.alerts.AlertFix;
 import io.lumeo.audit.AuditChainStatus;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
+import io.lumeo.audit.AuditSummary;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.forecasts.SampleAggregate;
@@ -107,6 +108,13 @@ public record MonitoringService(AgentFacade managed) {
   /// @throws IOException if it cannot be read
   public List<AuditRecord> searchAudit(AuditQuery query) throws IOException {
     return managed.state().audit().search(query);
+  }
+
+  /// Searches the audit log for [one record for each operation][AuditSummary].
+  ///
+  /// @throws IOException if it cannot be read
+  public List<AuditRecord> summarizeAudit(AuditQuery query) throws IOException {
+    return AuditSummary.search(this::searchAudit, query);
   }
 
   /// Verifies the audit log's hash chain.

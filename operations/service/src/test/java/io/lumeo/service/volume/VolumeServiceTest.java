@@ -28,7 +28,8 @@ class VolumeServiceTest extends ServiceFixture {
   void aChangeIsAudited() throws Exception {
     var audit = new AuditService(context);
     var found =
-        audit.search(new AuditService.AuditFilter(null, null, "volume.create", null, null, 10));
+        audit.search(
+            new AuditService.AuditFilter(null, null, "volume.create", null, null, 10, false));
     assertThat(found.lines()).map(AuditService.AuditRow::result).contains("done");
     assertThat(audit.verify().intact()).isTrue();
   }

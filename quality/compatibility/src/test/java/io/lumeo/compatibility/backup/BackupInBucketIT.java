@@ -48,6 +48,18 @@ class BackupInBucketIT {
   }
 
   @Test
+  void aBucketHasASizeButNoFreeSpace() throws IOException {
+    var rig = rig(minio, MINIO_KEY);
+    try (var _ = startMinio()) {
+      rig.write(0, 2 * MIB, random);
+      rig.ok("backup init offsite REPO");
+      rig.ok("backup create v offsite");
+      assertThat(rig.ok("backup repository list")).containsPattern("iB +not reported by S3");
+    }
+    assertThat(rig.lumeo("backup repository list").stdout()).contains("unavailable");
+  }
+
+  @Test
   void aStolenKeyCannotDestroyLockedBackupsInMinio() throws Exception {
     try (var _ = startMinio()) {
       expectLockedBackupsSurvive(rig(minio, MINIO_KEY), minio, MINIO_KEY);

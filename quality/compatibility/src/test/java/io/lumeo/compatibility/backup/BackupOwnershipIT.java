@@ -122,7 +122,7 @@ class BackupOwnershipIT {
   }
 
   private void addPolicy() throws IOException {
-    rig.ok("backup repository add usb REPO");
+    rig.ok("backup init usb REPO");
     rig.variables.remove("RESTIC_PASSWORD");
     Files.writeString(
         rig.pool.resolve("conf.d/p.yaml"),

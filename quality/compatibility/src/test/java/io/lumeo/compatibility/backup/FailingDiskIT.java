@@ -104,7 +104,7 @@ class FailingDiskIT {
 
   @Test
   void aMoveTakesUnreadableBlocksFromTheBackupAndKeepsItsIdentity() throws IOException {
-    rig.ok("backup repository add offsite REPO");
+    rig.ok("backup init offsite REPO");
     rig.ok("policy add v --daily --backup offsite");
     rig.runPolicy("v");
     var moved = directory.resolve("moved");
@@ -223,7 +223,7 @@ class FailingDiskIT {
   @Test
   void theDoctorReportsRepositoriesThatWouldNotHelp() throws IOException {
     try (var disk = SmallTmpfs.mount(directory.resolve("small"), 32)) {
-      rig.ok("backup repository add small " + disk.directory().resolve("repository"));
+      rig.ok("backup init small " + disk.directory().resolve("repository"));
       rig.ok("backup create v " + rig.pool.resolve("backups"));
 
       assertThat(rig.lumeo("doctor -o json").toString())

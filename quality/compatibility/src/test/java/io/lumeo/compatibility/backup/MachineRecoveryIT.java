@@ -37,7 +37,7 @@ class MachineRecoveryIT {
     rig.write(0, 4 * BackupRig.MIB, new Random(1));
     rig.ok("volume create vm 8M --tag production --quota 6M");
     rig.ok("volume create scratch 8M");
-    rig.ok("backup repository add offsite REPO");
+    rig.ok("backup init offsite REPO");
     rig.ok("policy add v* --daily --backup offsite");
     Files.writeString(
         rig.pool.resolve("conf.d/more.yaml"),

@@ -105,7 +105,7 @@ class RandomMachineRecoveryIT {
             directory.resolve("repository").toString(),
             ExternalTool.find("restic"),
             4 * MIB);
-    rig.ok("backup repository add offsite REPO");
+    rig.ok("backup init offsite REPO");
   }
 
   @SeededTest(seeds = 4, nightly = 40)

@@ -106,7 +106,7 @@ class EncryptedVolumeIT {
     ok("volume mount v %s/mnt --fs ext4");
     Files.writeString(scratch.resolve("mnt/note"), PLAINTEXT);
     ok("volume umount v");
-    ok("backup repository add offsite %s/repo" + password);
+    ok("backup init offsite %s/repo" + password);
     ok("backup create v offsite");
 
     ok("backup restore %s/repo --all %s/recovered --yes" + password);
@@ -176,7 +176,7 @@ class EncryptedVolumeIT {
     ok("volume create v 32M --encrypt --key-file " + old);
     ok("snapshot create v@old");
     ok(
-        "backup repository add vault %s --password-file %s"
+        "backup init vault %s --password-file %s"
             .formatted(
                 scratch.resolve("vault"),
                 Files.writeString(scratch.resolve("password"), "secret")));

@@ -198,7 +198,7 @@ public final class BackupCatalog {
           RemedyAction.CREATE_REPOSITORY
               .of()
               .withInstruction(
-                  "check that its disk is mounted; if it is lost, create a new one with '{command}'"));
+                  "check that its disk is mounted; if it is lost, create a new one with '{command} ADDRESS', without a name"));
     }
     if (expected != null && !expected.contains(found.orElseThrow())) {
       throw new StorageSystemException.Refused(

@@ -34,6 +34,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
@@ -215,6 +216,15 @@ record DirectoryObjectStore(Path root, RateLimiter limiter, CacheDirectory cache
       new DirectoryObjectStore(root, RateLimiter.unlimited(), cacheDirectory).put(RESERVE, content);
     } catch (OutOfSpace _) {
       // The earlier reserve remains, and the next backup or prune tries again.
+    }
+  }
+
+  @Override
+  public OptionalLong freeBytes() throws StorageSystemException {
+    try {
+      return OptionalLong.of(Files.getFileStore(root).getUsableSpace());
+    } catch (IOException e) {
+      throw failure("read", "", e);
     }
   }
 

@@ -6,6 +6,7 @@ import io.lumeo.storage.StorageSystemException.Unsupported;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /// The objects in a directory, or under one prefix of a bucket. Keys are relative paths. Writes are
 /// atomic and durable, and every call sees all writes and deletions that completed before it.
@@ -82,6 +83,13 @@ public interface ObjectStore extends AutoCloseable {
   ///
   /// @throws StorageSystemException if the store rejects the request
   default void reserve(long bytes) throws StorageSystemException {}
+
+  /// The free space of the store's disk; empty if it has no known limit, like a bucket.
+  ///
+  /// @throws StorageSystemException if the disk is inaccessible
+  default OptionalLong freeBytes() throws StorageSystemException {
+    return OptionalLong.empty();
+  }
 
   /// Where this machine may cache what it has read from the store.
   default CacheDirectory cacheDirectory() {
