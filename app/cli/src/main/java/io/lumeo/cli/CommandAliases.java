@@ -64,7 +64,7 @@ final class CommandAliases {
       snapshot changes                   = snapshot diff --blocks --full
       snapshot compare                   = snapshot verify --copies
       snapshot restore --in-place        = snapshot rollback --as-restore
-      backup repository add              = backup init
+      backup repository add              = backup init --named
       retention                          = policy
       grow set --threshold {}            = --auto-extend-at {}
       grow set --step {}                 = --auto-extend-step {}

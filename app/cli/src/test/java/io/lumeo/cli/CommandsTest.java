@@ -710,7 +710,7 @@ class CommandsTest {
     for (var group : List.of(new String[] {}, new String[] {"volume"})) {
       var asked = bare(group);
       assertThat(asked.exitCode()).isEqualTo(2);
-      assertThat(asked.err()).startsWith("Usage: lumeo ").contains("\n  snapshot ");
+      assertThat(asked.err()).startsWith("Usage: lumeo ").contains("ommands:\n  ");
     }
   }
 

@@ -259,6 +259,16 @@ class BackupApiTest {
     var kept = "/api/v1/policies/kept";
     assertThat(server.ask("POST", "/api/v1/policies", policy, "Authorization", operator).status())
         .isEqualTo(201);
+    assertThat(
+            server
+                .ask(
+                    "PATCH",
+                    kept,
+                    "{\"backupRetention\": {\"daily\": 1}}",
+                    "Authorization",
+                    operator)
+                .status())
+        .isEqualTo(403);
     server.create("POST", kept + "/run", "");
     await().until(() -> server.own("GET", VAULT + "/backups", "").body().contains("kept.to.vault"));
 

@@ -82,7 +82,7 @@ public final class AuditSummary {
     return !entry.isIntent() && entry.result() != AuditResult.DRY_RUN;
   }
 
-  /// The outcome may be on an earlier page, or have other targets.
+  /// The outcome may be on an earlier page, or have other targets. That of a retry does not count.
   private static boolean hasOutcome(RecordSource source, AuditRecord intent) throws IOException {
     var entry = intent.entry();
     var decision = Optional.of(entry.decision()).filter(text -> !text.isEmpty());
@@ -91,13 +91,26 @@ public final class AuditSummary {
             Optional.of(intent.time()),
             Optional.empty(),
             Optional.empty(),
-            List.of(entry.change()),
+            List.of(entry.change(), entry.verb()),
             entry.targets().stream().findFirst().filter(_ -> decision.isEmpty()),
             Optional.empty(),
             OptionalLong.empty(),
             decision,
             BATCH_SIZE);
-    return source.search(query).stream()
-        .anyMatch(other -> other.sequence() > intent.sequence() && isOutcome(other.entry()));
+    var later = new ArrayList<AuditRecord>();
+    for (var batch = source.search(query);
+        !batch.isEmpty();
+        batch = source.search(query.olderThan(batch.getLast().sequence()))) {
+      batch.stream().filter(other -> other.sequence() > intent.sequence()).forEach(later::add);
+    }
+    int open = 1;
+    for (var other : later.reversed()) {
+      if (other.entry().isIntent()) {
+        open++;
+      } else if (isOutcome(other.entry()) && --open == 0) {
+        return true;
+      }
+    }
+    return false;
   }
 }

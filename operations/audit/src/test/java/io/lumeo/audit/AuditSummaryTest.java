@@ -57,6 +57,17 @@ class AuditSummaryTest {
     }
   }
 
+  @Test
+  void aRetryDoesNotHideTheInterruptedAttempt(@TempDir Path directory) throws IOException {
+    try (var fixture = new AuditLogFixture(directory, false, 1 << 20)) {
+      var attempt = intent("backup.create", "");
+      fixture.log().end(List.of(attempt, attempt, attempt.outcome(AuditResult.DONE, "")));
+      assertThat(AuditSummary.search(fixture.log()::search, AuditQuery.latest(10)))
+          .extracting(item -> item.entry().verb())
+          .containsExactly("backup.create", "begin.backup.create");
+    }
+  }
+
   private static AuditEntry intent(String verb, String decision) {
     return AuditEntry.of("owner", "local", AuditEntry.BEGIN + verb, AuditResult.DONE, "")
         .withTargets(List.of("uuid"), decision);

@@ -133,9 +133,15 @@ final class BackupCommands {
       @Option(names = "--upload-limit", paramLabel = "SIZE", description = UPLOAD_LIMIT)
           @Nullable ByteSize uploadLimit,
       @Mixin PasswordOptions password,
+      // For the released spelling, which must not replace a lost repository.
+      @Option(names = "--named", hidden = true, description = "Require a name and an address.")
+          boolean named,
       @Mixin ConfigEditOptions options)
       throws StorageSystemException, IOException {
     if (address == null) {
+      if (named) {
+        throw new StorageException.InvalidArgument("specify a name and an address");
+      }
       if (uploadLimit != null) {
         throw new StorageException.InvalidArgument(
             "--upload-limit is stored with a name; specify a name and an address");

@@ -3,13 +3,12 @@ package io.lumeo.cli.storage;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.ByteSize;
 import io.lumeo.policies.SizeOrPercent;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
-/// The auto-extend options of `volume set` and `pool set`. An omitted option keeps its value.
+/// The auto-extend options of `volume set` and `pool set`.
 final class AutoExtendOptions {
   @Option(
       names = "--auto-extend",
@@ -44,7 +43,7 @@ final class AutoExtendOptions {
     return !enable && !disable && thresholdPercent == null && step == null && maximum == null;
   }
 
-  /// Whether auto-extend is turned off, which a threshold of 0 also does.
+  /// Whether auto-extend is turned off.
   ///
   /// @throws StorageException.InvalidArgument if the options contradict each other
   boolean disables() throws StorageException {
@@ -52,7 +51,7 @@ final class AutoExtendOptions {
       throw new StorageException.InvalidArgument(
           "--no-auto-extend cannot be combined with other auto-extend options");
     }
-    return disable || Objects.equals(thresholdPercent, 0);
+    return disable;
   }
 
   /// Whether the options concern a pool's percentage rule, and not only its fixed step or maximum.

@@ -145,7 +145,7 @@ final class PoolCommands {
       name = "set",
       description = {
         "Change the settings of a thin pool.",
-        "A pool with a fixed --auto-extend-step, such as 10G, grows at its --low-water mark.",
+        "Give --auto-extend-at and a step in percent together; an omitted one gets its initial value. A pool with a fixed --auto-extend-step, such as 10G, grows at its --low-water mark.",
         "--read-only takes effect the next time the pool is opened."
       })
   int set(
@@ -161,8 +161,9 @@ final class PoolCommands {
     var pools = new PoolService(session.context(options));
     var pool = StorageCommandRegistry.orDefault(address);
     if (autoExtend.setsPercentageRule()) {
-      var threshold = autoExtend.disables() ? Integer.valueOf(0) : autoExtend.thresholdPercent;
-      var step = autoExtend.step instanceof SizeOrPercent.Percent(int percent) ? percent : null;
+      int threshold =
+          autoExtend.disables() ? 0 : Objects.requireNonNullElse(autoExtend.thresholdPercent, 80);
+      int step = autoExtend.step instanceof SizeOrPercent.Percent(int percent) ? percent : 20;
       return session.print(options, pools.autoExtend(pool, change, threshold, step));
     }
     var description = settings.describe(fixedStep, autoExtend.maximum);

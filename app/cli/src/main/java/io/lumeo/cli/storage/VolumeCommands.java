@@ -38,6 +38,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -457,6 +458,10 @@ final class VolumeCommands {
       var rule = rules.remove(volume, reason);
       var what = "growth rule '%s' of '%s'".formatted(rule.name(), rule.volume());
       return session.finish(options, "remove " + what, what + " removed", rule);
+    }
+    if (Objects.equals(wanted.thresholdPercent, 0)) {
+      throw new StorageException.InvalidArgument(
+          "--auto-extend-at must be from 1 to 99; use --no-auto-extend to turn it off");
     }
     var step = wanted.step == null ? null : GrowthRuleService.format(wanted.step);
     var rule = rules.set(volume, wanted.thresholdPercent, step, wanted.maximumBytes(), reason);

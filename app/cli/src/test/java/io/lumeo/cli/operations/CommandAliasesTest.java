@@ -67,16 +67,22 @@ class CommandAliasesTest {
   }
 
   @Test
-  void poolKeepsTheAutoExtendSettingsThatAreNotGiven() {
+  void poolHasTheAutoExtendOptionsOfAVolume() {
     makePhotos();
     lumeo.ok("pool set --auto-extend");
     assertThat(lumeo.ok("system show")).contains("80% by 20%");
-    lumeo.ok("pool set --auto-extend-at 70%");
-    lumeo.ok("pool set --auto-extend-step 30%");
+    lumeo.ok("pool set --auto-extend-at 70% --auto-extend-step 30%");
     assertThat(lumeo.ok("system show")).contains("70% by 30%");
     lumeo.fails(2, "a step in percent", "pool set --auto-extend-at 70 --auto-extend-step 1G");
     lumeo.ok("pool set --no-auto-extend");
     assertThat(lumeo.ok("system show")).doesNotContain("% by");
+  }
+
+  @Test
+  void releasedErrorsDoNotBecomeChanges() {
+    makePhotos();
+    lumeo.fails(2, "from 1 to 99", "grow set photos --threshold 0");
+    lumeo.fails(2, "a name and an address", "backup repository add usb");
   }
 
   @Test

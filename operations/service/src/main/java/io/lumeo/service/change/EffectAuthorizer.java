@@ -69,6 +69,14 @@ public record EffectAuthorizer(ServiceContext context) {
                 .formatted(policy.id()));
       }
       for (var backups : policy.backups()) {
+        // Also if the repository has none of them now: they may be on another rotated disk.
+        if (old.stream()
+            .flatMap(one -> one.backups().stream())
+            .anyMatch(one ->
+                one.id().equals(backups.id()) && !one.retention().equals(backups.retention()))) {
+          requireAdministrator(
+              "change the retention of the backups of policy '%s'".formatted(policy.id()));
+        }
         boolean isRescheduled =
             old.filter(one -> !one.timetable().equals(policy.timetable())).isPresent();
         if (old.stream().flatMap(one -> one.backups().stream()).noneMatch(backups::equals)

@@ -28,6 +28,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -49,7 +50,8 @@ public record PolicyService(ServiceContext context) {
   /// @param copied the time up to which all snapshots are replicated; null if none is
   /// @param backupsFailing whether a backup, or its verification, prune or drill, has an open
   ///   problem
-  /// @param lastBackup the time of its newest good backup; null if it has none
+  /// @param lastBackup the time of its newest good backup in the repository that is furthest
+  ///   behind; null if one has none
   public record PolicySummary(
       String id,
       String title,
@@ -354,12 +356,23 @@ public record PolicyService(ServiceContext context) {
             : last.result() == null ? "running" : JsonRecordMapper.enumName(last.result()),
         status.copiedUpTo().map(upTo -> upTo.truncatedTo(ChronoUnit.SECONDS)).orElse(null),
         status.backups().stream().anyMatch(backups -> !backups.failures().isEmpty()),
-        lastBackups.stream()
-            .filter(backup ->
-                policy.backups().stream().anyMatch(one -> one.id().equals(backup.destination())))
-            .map(backup -> backup.takenAt().truncatedTo(ChronoUnit.SECONDS))
-            .max(Comparator.naturalOrder())
-            .orElse(null));
+        lastBackup(policy, lastBackups));
+  }
+
+  private static @Nullable Instant lastBackup(
+      PolicySettings policy, List<BackupCatalog.LastBackup> lastBackups) {
+    var newest =
+        policy.backups().stream()
+            .flatMap(repository ->
+                lastBackups.stream()
+                    .filter(backup -> backup.destination().equals(repository.id()))
+                    .map(backup -> backup.takenAt().truncatedTo(ChronoUnit.SECONDS))
+                    .max(Comparator.naturalOrder())
+                    .stream())
+            .toList();
+    return newest.isEmpty() || newest.size() < policy.backups().size()
+        ? null
+        : Collections.min(newest);
   }
 
   private Instant nextRun(ResolvedPolicy resolved) {

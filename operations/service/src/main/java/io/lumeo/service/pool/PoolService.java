@@ -1,7 +1,5 @@
 package io.lumeo.service.pool;
 
-import static java.util.Objects.requireNonNullElse;
-
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
@@ -23,8 +21,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Changes pools of any system. The path of an address may be empty if there is only one thin pool.
 public record PoolService(ServiceContext context) {
-  private static final Pool.AutoExtendRule INITIAL_AUTO_EXTEND =
-      new Pool.AutoExtendRule(80, 20, true, null);
 
   /// Changes one property of a pool or volume group, in a single plan.
   ///
@@ -70,16 +66,12 @@ public record PoolService(ServiceContext context) {
   /// Configures auto-extend for a thin pool.
   ///
   /// @param settings may contain only the maximum size; without one, the pool keeps its maximum
-  /// @param thresholdPercent 0 to disable; null for the current value, initially 80
-  /// @param stepPercent null for the current value, initially 20
+  /// @param thresholdPercent 0 to disable
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeSetResult autoExtend(
-      StorageAddress pool,
-      PoolUpdateRequest settings,
-      @Nullable Integer thresholdPercent,
-      @Nullable Integer stepPercent)
+      StorageAddress pool, PoolUpdateRequest settings, int thresholdPercent, int stepPercent)
       throws StorageSystemException, IOException {
     return ChangeRunner.runOne(
         context,
@@ -169,8 +161,7 @@ public record PoolService(ServiceContext context) {
   }
 
   private static Change autoExtendChange(
-      Pool pool, PoolUpdateRequest settings, @Nullable Integer threshold, @Nullable Integer step)
-      throws StorageException {
+      Pool pool, PoolUpdateRequest settings, int threshold, int step) throws StorageException {
     var wanted = settings.options(pool.uuid());
     if (wanted.hasAdvancedOptions()
         || wanted.discards() != null
@@ -178,19 +169,14 @@ public record PoolService(ServiceContext context) {
       throw new StorageException.InvalidArgument(
           "an auto-extend threshold can be combined only with a step in percent and a maximum; set other options separately");
     }
-    if (threshold != null && threshold == 0) {
-      return new Change.SetAutoExtend(wanted.pool(), null);
-    }
-    var current = requireNonNullElse(pool.autoExtend(), INITIAL_AUTO_EXTEND);
+    var current = pool.autoExtend();
+    var maximum =
+        wanted.autoExtendMaximumBytes() == null && current != null
+            ? current.maximumBytes()
+            : wanted.autoExtendMaximumBytes();
     return new Change.SetAutoExtend(
         wanted.pool(),
-        new Pool.AutoExtendRule(
-            requireNonNullElse(threshold, current.thresholdPercent()),
-            requireNonNullElse(step, current.stepPercent()),
-            true,
-            wanted.autoExtendMaximumBytes() == null
-                ? current.maximumBytes()
-                : wanted.autoExtendMaximumBytes()));
+        threshold == 0 ? null : new Pool.AutoExtendRule(threshold, step, true, maximum));
   }
 
   private static Pool thinPool(VolumeNameResolver names, StorageAddress address)
