@@ -176,9 +176,8 @@ class CommandsTest {
     ok("snapshot", "create", "v@b");
     fill("v", 16);
 
-    assertThat(ok("volume", "list").out()).contains("SNAPSHOTS", "never");
     assertThat(fields("volume", "show", "v")).containsEntry("snapshotsBytes", 1L << 20);
-    ok("volume", "list", "--exact");
+
     assertThat(ok("volume", "list").out()).containsPattern("2 MiB +1 MiB +1 MiB ");
     assertThat(would("snapshot", "delete", "a", "b", "-n").out())
         .endsWith("purging the 2 snapshots from the trash would free 1 MiB\n");

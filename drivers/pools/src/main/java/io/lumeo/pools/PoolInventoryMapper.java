@@ -211,6 +211,7 @@ final class PoolInventoryMapper {
             StorageCapability.SCRUB,
             StorageCapability.REPAIR_DATA,
             StorageCapability.RESTORE_UUID,
+            StorageCapability.FAST_SPACE_COUNT,
             StorageCapability.AUTO_EXTEND);
     if (state.pool().options().discard() != DiscardMode.IGNORE) {
       supported.add(StorageCapability.TRIM);

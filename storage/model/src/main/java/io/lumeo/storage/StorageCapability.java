@@ -44,6 +44,8 @@ public enum StorageCapability {
   REPAIR_DATA,
   /// A recovered volume can have the UUID of the lost one.
   RESTORE_UUID,
+  /// Counting exclusive space only reads metadata: it activates nothing and runs no program.
+  FAST_SPACE_COUNT,
 
   /// The pool's host encrypts volumes, with key files that it holds. The volumes of other pools are
   /// encrypted by their clients.

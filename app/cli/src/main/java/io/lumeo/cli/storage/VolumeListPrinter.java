@@ -196,7 +196,10 @@ final class VolumeListPrinter {
   private VolumeLister.VolumeListResult list(
       @Nullable StorageAddress address, boolean exact, Predicate<Volume> filter)
       throws StorageSystemException, IOException {
-    var listed = new VolumeLister(session.context(options)).list(address, exact, filter);
+    var listed =
+        new VolumeLister(session.context(options))
+            .countingSmallPools(options.output().isHumanReadable())
+            .list(address, exact, filter);
     now = listed.takenAt();
     if (!listed.systems().hasPool()) {
       session.warnIfNoPool(options);

@@ -116,7 +116,12 @@ class ListCommandsTest {
   }
 
   @Test
-  void reclaimableSpaceIsComputedOnDemandAndShownWithAge() {
+  void reclaimableSpaceOfALargePoolIsComputedOnDemandAndShownWithAge() {
+    assertThat(lumeo.ok("volume list")).containsPattern("photos .* 192 KiB +64 KiB +64 KiB +now");
+    lumeo.ok("volume create empty 1M");
+    for (int i = 0; i < 200; i++) {
+      lumeo.ok("snapshot create empty s" + i);
+    }
     assertThat(lumeo.ok("volume list"))
         .containsPattern("photos +volume +1 GiB +192 KiB +- +- +never");
     assertThat(lumeo.ok("volume list photos --exact"))

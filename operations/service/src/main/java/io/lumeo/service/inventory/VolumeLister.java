@@ -16,8 +16,10 @@ import io.lumeo.service.policy.BackupHealthCheck;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
@@ -45,12 +47,25 @@ public final class VolumeLister {
   /// Keeps concurrent requests from overwriting each other's counts.
   private static final Object CACHE_LOCK = new Object();
 
+  /// The metadata in use, and the number of volumes and snapshots, up to which a pool is small.
+  private static final long SMALL_METADATA_BYTES = 64 << 20;
+
+  private static final int SMALL_VOLUME_COUNT = 200;
+
   private final ServiceContext context;
+  private boolean countsSmallPools;
   private Instant now = Instant.MAX;
   private long snapshotCount;
 
   public VolumeLister(ServiceContext context) {
     this.context = context;
+  }
+
+  /// Sets whether lists count the space of small pools instead of showing cached values. That suits
+  /// a person, but not a client that polls.
+  public VolumeLister countingSmallPools(boolean enabled) {
+    countsSmallPools = enabled;
+    return this;
   }
 
   /// A list of volumes.
@@ -373,6 +388,13 @@ public final class VolumeLister {
         }
       }
       counts.putAll(known.byUuid());
+      if (countsSmallPools && !exact && !wanted.isEmpty() && isSmall(pool, all)) {
+        try {
+          counts.putAll(count(target, inventory, wanted));
+        } catch (StorageSystemException failure) {
+          context.warn("showing cached space usage: " + failure.getMessage());
+        }
+      }
     }
     if (!exact) {
       ExclusiveSizeCache.in(inventory)
@@ -380,6 +402,16 @@ public final class VolumeLister {
     }
     addUnsharedSnapshots(counts, inventory, volumes, unsharedPools);
     return counts;
+  }
+
+  private static boolean isSmall(Pool pool, List<Volume> volumes) {
+    var metadata = pool.metadata();
+    return pool.supports(StorageCapability.FAST_SPACE_COUNT)
+        && !Set.of(HealthStatus.State.FAILED, HealthStatus.State.INVALID)
+            .contains(pool.health().state())
+        && metadata != null
+        && metadata.usedBytes() <= SMALL_METADATA_BYTES
+        && volumes.size() <= SMALL_VOLUME_COUNT;
   }
 
   /// No inventory reports the space of snapshots, so it stays with the age of the cached count.
