@@ -94,18 +94,18 @@ final class CommandAliases {
   }
 
   /// One side of a row: command words, followed by options.
-  private record Spelling(List<String> words, List<String> options) {
+  private record Spelling(List<String> command, List<String> options) {
     static Spelling parse(String text) {
       var all = text.isBlank() ? List.<String>of() : List.of(text.strip().split(" ", -1));
-      var words = all.stream().takeWhile(word -> !word.startsWith("-")).toList();
-      return new Spelling(words, all.subList(words.size(), all.size()));
+      var command = all.stream().takeWhile(word -> !word.startsWith("-")).toList();
+      return new Spelling(command, all.subList(command.size(), all.size()));
     }
   }
 
   private static void apply(Spelling from, Spelling to, List<String> arguments) {
-    int count = from.words().size();
+    int count = from.command().size();
     for (int i = 0; i < count; i++) {
-      if (i == arguments.size() || !matches(from.words().get(i), arguments.get(i))) {
+      if (i == arguments.size() || !matches(from.command().get(i), arguments.get(i))) {
         return;
       }
     }
@@ -115,11 +115,11 @@ final class CommandAliases {
     } else if (!replaceOption(from.options(), to.options(), arguments)) {
       return;
     }
-    if (!to.words().isEmpty()) {
-      var words =
-          to.words().stream().map(it -> it.equals(".") ? arguments.getFirst() : it).toList();
+    if (!to.command().isEmpty()) {
+      var command =
+          to.command().stream().map(it -> it.equals(".") ? arguments.getFirst() : it).toList();
       arguments.subList(0, count).clear();
-      arguments.addAll(0, words);
+      arguments.addAll(0, command);
     }
   }
 

@@ -3,8 +3,6 @@ package io.lumeo.rest;
 import io.lumeo.accounts.AccountService;
 import io.lumeo.accounts.GroupRoleMapping;
 import io.lumeo.accounts.oidc.OidcClient;
-import io.lumeo.audit.AuditQuery;
-import io.lumeo.audit.AuditRecord;
 import io.lumeo.block.StorageException;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.ApiRoute;
@@ -31,7 +29,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Serves the REST API and the console over HTTP.
@@ -121,7 +119,7 @@ public final class RestServer implements AutoCloseable {
     private @Nullable AccountService accounts;
     private @Nullable OidcLoginFlow provider;
     private @Nullable TaskManager tasks;
-    private PolicyBackupTasks backups = new PolicyBackupTasks(_ -> List.of());
+    private Supplier<List<TaskView>> backups = List::of;
     private @Nullable IdempotencyCache replies;
     private @Nullable TlsListener open;
     private Set<InetAddress> proxies = Set.of();
@@ -192,10 +190,8 @@ public final class RestServer implements AutoCloseable {
     }
 
     /// Lists the backups of policies among the tasks.
-    ///
-    /// @param audit searches the recent audit records
-    public Builder policyBackups(Function<AuditQuery, List<AuditRecord>> audit) {
-      backups = new PolicyBackupTasks(audit);
+    public Builder policyBackups(Supplier<List<TaskView>> backups) {
+      this.backups = backups;
       return this;
     }
 

@@ -10,10 +10,12 @@ import io.lumeo.http.RequestContext;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /// The REST routes for background tasks, running and ended.
-record TaskEndpoints(TaskManager tasks, PolicyBackupTasks backups) implements EndpointGroup {
+record TaskEndpoints(TaskManager tasks, Supplier<List<TaskView>> backups) implements EndpointGroup {
   static final String TASKS = "/api/v1/tasks";
   private static final String[] FILTER_FIELDS = {"state", "verb", "by"};
 
@@ -35,7 +37,7 @@ record TaskEndpoints(TaskManager tasks, PolicyBackupTasks backups) implements En
         call,
         Paginator.filter(
             call,
-            Stream.concat(tasks.list().stream(), backups.list().stream()).toList(),
+            Stream.concat(tasks.list().stream(), backups.get().stream()).toList(),
             FILTER_FIELDS),
         TaskView::id,
         Comparator.reverseOrder());
@@ -43,17 +45,21 @@ record TaskEndpoints(TaskManager tasks, PolicyBackupTasks backups) implements En
 
   private ApiResponse task(RequestContext call) throws IOException {
     var id = call.pathParam("task");
-    var backup = backups.find(id);
+    var backup = findBackup(id);
     return ApiResponse.ok(backup.isPresent() ? backup.get() : tasks.task(id));
   }
 
   private ApiResponse cancel(RequestContext call) throws IOException {
     var id = call.pathParam("task");
-    if (backups.find(id).isPresent()) {
+    if (findBackup(id).isPresent()) {
       throw new StorageException.Unsupported(
           "task '%s' belongs to a policy; pause the policy to stop its backups".formatted(id));
     }
     tasks.cancel(id);
     return ApiResponse.noContent();
+  }
+
+  private Optional<TaskView> findBackup(String id) {
+    return backups.get().stream().filter(task -> task.id().equals(id)).findFirst();
   }
 }

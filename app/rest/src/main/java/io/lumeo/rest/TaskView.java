@@ -56,7 +56,8 @@ public record TaskView(
         nowDone == done ? waiting : null);
   }
 
-  TaskView withOutcome(
+  /// Returns a copy that has ended.
+  public TaskView withOutcome(
       State end, Instant at, @Nullable ErrorResponse error, @Nullable Object value) {
     return new TaskView(
         id, title, verb, object, end, done, total, startedAt, at, by, plan, error, value, null);

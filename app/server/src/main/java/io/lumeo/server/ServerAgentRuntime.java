@@ -24,6 +24,7 @@ import io.lumeo.pools.PoolHandle;
 import io.lumeo.rest.RestServer;
 import io.lumeo.rest.ServerEventBus;
 import io.lumeo.rest.TaskManager;
+import io.lumeo.rest.operations.PolicyBackupTasks;
 import io.lumeo.rest.operations.RestEndpointRegistry;
 import io.lumeo.service.config.PoolConfigFiles;
 import io.lumeo.service.environment.ProcessEnvironment;
@@ -230,7 +231,7 @@ public final class ServerAgentRuntime implements Closeable {
         .proxies(settings.proxies())
         .accounts(accounts)
         .tasks(tasks)
-        .policyBackups(state.audit()::find)
+        .policyBackups(new PolicyBackupTasks(state.audit()::find)::list)
         .state(state.database(), clock)
         .auditor(new HttpAuditLogWriter(state.audit(), clock))
         .metrics(out -> watch.metrics(out, Set.of("lumeo_build_info")))

@@ -10,7 +10,6 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.lite.ProtoLiteUtils;
 import io.grpc.stub.ServerCalls;
-import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.ProblemDescribingException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -20,7 +19,7 @@ import java.util.List;
 /// A gRPC service whose methods are plain functions. Not thread-safe while methods are added.
 ///
 /// A handler reports an error by throwing. A [StatusRuntimeException] is sent as it is, and any
-/// other exception gets the status that matches its [ProblemCode].
+/// other exception gets the status that matches its [io.lumeo.problem.ProblemCode].
 public final class GrpcService {
   private static final Logger LOG = System.getLogger(GrpcService.class.getName());
 

@@ -1,4 +1,4 @@
-package io.lumeo.rest;
+package io.lumeo.rest.operations;
 
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditQuery;
@@ -7,21 +7,21 @@ import io.lumeo.audit.AuditResult;
 import io.lumeo.configuration.settings.BackupSettings;
 import io.lumeo.http.ErrorResponse;
 import io.lumeo.problem.ProblemCode;
+import io.lumeo.rest.TaskView;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
 /// The recent backups, verifications, prunes and drills of policies as tasks. They are read from
-/// the audit log, because the agent and commands run them without the [TaskManager].
+/// the audit log, because the agent and commands run them without the task manager.
 ///
 /// @param audit searches the recent audit records
-record PolicyBackupTasks(Function<AuditQuery, List<AuditRecord>> audit) {
+public record PolicyBackupTasks(Function<AuditQuery, List<AuditRecord>> audit) {
 
   private static final String POLICY = "policy:";
   private static final int MAX_RECORDS = 200;
@@ -32,7 +32,8 @@ record PolicyBackupTasks(Function<AuditQuery, List<AuditRecord>> audit) {
 
   private record Work(String verb, String system, List<String> targets) {}
 
-  List<TaskView> list() {
+  /// Returns the running and the recent tasks, in no particular order.
+  public List<TaskView> list() {
     var tasks = new ArrayList<TaskView>();
     var running = new HashMap<Work, AuditRecord>();
     for (var item : audit.apply(AuditQuery.latest(MAX_RECORDS).withVerbs(VERBS)).reversed()) {
@@ -48,10 +49,6 @@ record PolicyBackupTasks(Function<AuditQuery, List<AuditRecord>> audit) {
     }
     running.values().forEach(intent -> tasks.add(started(intent, intent.entry().message())));
     return tasks;
-  }
-
-  Optional<TaskView> find(String id) {
-    return list().stream().filter(task -> task.id().equals(id)).findFirst();
   }
 
   private static TaskView ended(AuditRecord first, AuditRecord outcome) {
