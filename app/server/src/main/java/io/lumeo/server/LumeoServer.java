@@ -9,7 +9,6 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.service.move.PoolDirectoryMove;
-import io.lumeo.service.move.ServedPoolMover;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.thin.volume.PoolFiles;
 import java.io.Closeable;
@@ -214,7 +213,8 @@ public final class LumeoServer implements AutoCloseable {
     }
   }
 
-  /// See [ServedPoolMover]. The switch has its own thread, because it waits for this request.
+  /// See [io.lumeo.service.move.ServedPoolMover]. The switch has its own thread, because it waits
+  /// for this request.
   private PoolDirectoryMove.CopiedPool move(
       PoolDirectoryMove.PoolMoveRequest request, ProgressMonitor progress)
       throws StorageSystemException, IOException {

@@ -24,7 +24,6 @@ import io.lumeo.pools.PoolHandle;
 import io.lumeo.rest.RestServer;
 import io.lumeo.rest.ServerEventBus;
 import io.lumeo.rest.TaskManager;
-import io.lumeo.rest.operations.PolicyBackupTasks;
 import io.lumeo.rest.operations.RestEndpointRegistry;
 import io.lumeo.service.config.PoolConfigFiles;
 import io.lumeo.service.environment.ProcessEnvironment;

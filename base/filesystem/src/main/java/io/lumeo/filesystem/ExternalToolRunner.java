@@ -1,7 +1,6 @@
 package io.lumeo.filesystem;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.commands.CommandRunner;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
@@ -13,8 +12,9 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// Runs the programs that act on this host's devices. Unlike a [CommandRunner], it has no timeout,
-/// because killing a repair or a resize does more harm than waiting. Thread-safe.
+/// Runs the programs that act on this host's devices. Unlike a [io.lumeo.commands.CommandRunner],
+/// it has no timeout, because killing a repair or a resize does more harm than waiting.
+/// Thread-safe.
 public final class ExternalToolRunner {
   /// The exit codes of a program that SIGINT or SIGTERM has ended.
   private static final Set<Integer> INTERRUPTED = Set.of(130, 143);

@@ -10,7 +10,6 @@ import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.filesystem.ExternalToolRunner;
 import io.lumeo.filesystem.FileSystemTools;
-import io.lumeo.filesystem.FrozenFileSystem;
 import io.lumeo.filesystem.SysfsBlockDevice;
 import io.lumeo.host.kernel.KernelDevices;
 import io.lumeo.host.kernel.LinuxKernelDevices;
@@ -249,7 +248,7 @@ public final class DeviceAttacher {
     return new DeviceStack(this, directory(attachment.id()), attachment);
   }
 
-  /// The lock file of [FrozenFileSystem].
+  /// The lock file of [io.lumeo.filesystem.FrozenFileSystem].
   Path freezeLock(String id) {
     return directory(id).resolve("freeze");
   }

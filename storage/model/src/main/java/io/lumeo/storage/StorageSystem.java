@@ -3,7 +3,6 @@ package io.lumeo.storage;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.content.DataChecksums;
 import io.lumeo.storage.content.DataRepair;
 import io.lumeo.storage.content.MappedRange;
 import io.lumeo.storage.content.SnapshotDelta;
@@ -243,8 +242,8 @@ public interface StorageSystem {
   /// Reads ranges of a thin volume or snapshot from the disk, bypassing caches.
   ///
   /// @param ranges as for [#open]
-  /// @return a checksum for each of their [units][DataChecksums#units]; a read error yields
-  ///   [DataChecksums#UNREADABLE]
+  /// @return a checksum for each of their [units][io.lumeo.storage.content.DataChecksums#units]; a
+  ///   read error yields [io.lumeo.storage.content.DataChecksums#UNREADABLE]
   /// @throws StorageSystemException.Unsupported unless its pool has [StorageCapability#SCRUB]
   default List<String> checksums(String volume, List<VolumeRange> ranges, int unitBytes)
       throws StorageSystemException {

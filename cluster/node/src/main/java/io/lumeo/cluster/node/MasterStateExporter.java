@@ -2,7 +2,6 @@ package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.backup.MasterBackupContents;
-import io.lumeo.cluster.network.ConsensusProvider;
 import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.node.rocksdb.RocksDbStateMachine;
 import io.lumeo.cluster.node.rocksdb.RocksDbStore;
@@ -22,7 +21,7 @@ public final class MasterStateExporter {
   public interface Destination {
     /// Stores the state.
     ///
-    /// @param unconfirmedEntries see [ConsensusProvider.OfflineLog]
+    /// @param unconfirmedEntries see [io.lumeo.cluster.network.ConsensusProvider.OfflineLog]
     /// @throws IOException if it cannot be stored
     void write(MasterBackupContents state, long unconfirmedEntries) throws IOException;
   }
@@ -34,7 +33,7 @@ public final class MasterStateExporter {
   ///
   /// @param temporaryDirectory holds the changes to files since the master's last snapshot
   /// @param singleMaster whether a restore begins with this master as the only member
-  /// @param includeUnconfirmed see [ConsensusProvider#readOffline]
+  /// @param includeUnconfirmed see [io.lumeo.cluster.network.ConsensusProvider#readOffline]
   /// @throws StorageException.Busy if the master runs
   /// @throws StorageException.NotFound if it has no state
   /// @throws StorageException.Damaged if its log or snapshot is damaged

@@ -5,7 +5,6 @@ import static io.lumeo.common.text.UnitFormat.SECTOR_BYTES;
 import io.lumeo.common.Sha256;
 import io.lumeo.storage.content.DamageMark;
 import io.lumeo.storage.content.DataChecksums;
-import io.lumeo.storage.content.MappedRange;
 import io.lumeo.storage.content.VolumeRange;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -16,7 +15,8 @@ import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/// One [unit][MappedRange#UNIT_BYTES] of a snapshot that differs from its backup.
+/// One [unit][io.lumeo.storage.content.MappedRange#UNIT_BYTES] of a snapshot that differs from its
+/// backup.
 ///
 /// @param actual the checksum of each sector on the disk
 /// @param expected the same in the backup; empty if its data is unavailable

@@ -12,7 +12,6 @@ import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.MappedRange;
 import io.lumeo.storage.content.VolumeRange;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -36,7 +35,8 @@ public final class PoolScrubber {
   private final SnapshotScrubber scrubber;
   private final Set<String> compared = new HashSet<>();
 
-  /// The [units][MappedRange#UNIT_BYTES] of the pool's data that were compared.
+  /// The [units][io.lumeo.storage.content.MappedRange#UNIT_BYTES] of the pool's data that were
+  /// compared.
   private final BitSet covered = new BitSet();
 
   /// Those of them that equal a backup.

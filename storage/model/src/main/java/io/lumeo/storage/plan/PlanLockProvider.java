@@ -1,11 +1,10 @@
 package io.lumeo.storage.plan;
 
-import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 
-/// An [extension][StorageSystem#extension] of a driver whose plans are invalidated by any change in
-/// their pool. A plan that waits for another writer is then always stale, so a caller that plans
-/// without the lock can starve. Thread-safe.
+/// An [extension][io.lumeo.storage.StorageSystem#extension] of a driver whose plans are invalidated
+/// by any change in their pool. A plan that waits for another writer is then always stale, so a
+/// caller that plans without the lock can starve. Thread-safe.
 @FunctionalInterface
 public interface PlanLockProvider {
   /// Acquires the lock under which a plan is applied. The calling thread may plan and apply while

@@ -1,4 +1,4 @@
-package io.lumeo.rest.operations;
+package io.lumeo.server;
 
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditQuery;
@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 /// the audit log, because the agent and commands run them without the task manager.
 ///
 /// @param audit searches the recent audit records
-public record PolicyBackupTasks(Function<AuditQuery, List<AuditRecord>> audit) {
+record PolicyBackupTasks(Function<AuditQuery, List<AuditRecord>> audit) {
 
   private static final String POLICY = "policy:";
   private static final int MAX_RECORDS = 200;
@@ -33,7 +33,7 @@ public record PolicyBackupTasks(Function<AuditQuery, List<AuditRecord>> audit) {
   private record Work(String verb, String system, List<String> targets) {}
 
   /// Returns the running and the recent tasks, in no particular order.
-  public List<TaskView> list() {
+  List<TaskView> list() {
     var tasks = new ArrayList<TaskView>();
     var running = new HashMap<Work, AuditRecord>();
     for (var item : audit.apply(AuditQuery.latest(MAX_RECORDS).withVerbs(VERBS)).reversed()) {
