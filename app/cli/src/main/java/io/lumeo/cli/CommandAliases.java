@@ -28,7 +28,7 @@ final class CommandAliases {
       show                               = volume show
       rename                             = volume rename
       resize                             = volume resize
-      delete|remove                      = volume delete
+      delete|remove|destroy              = volume delete
       mount                              = volume mount
       umount|unmount                     = volume umount
       attach                             = volume attach
@@ -164,8 +164,11 @@ final class CommandAliases {
       return Optional.of("'lumeo pool list' lists the pools of all systems");
     }
     return Optional.ofNullable(
-        switch (parent.equals("lumeo") ? word : "") {
-          case "copy", "cp", "send" ->
+        switch ((parent + " " + word).substring("lumeo ".length())) {
+          case "history", "pool history" -> "'lumeo audit list' shows who changed what";
+          case "backup stats" -> "'lumeo backup repository list' shows the size of repositories";
+          case "pool trim" -> "'lumeo volume trim' returns a volume's unused space to its pool";
+          case "copy", "cp", "send", "snapshot send" ->
               "'lumeo snapshot copy' copies a snapshot elsewhere, 'lumeo policy add'"
                   + " schedules snapshots, 'lumeo backup create' backs a volume up";
           case "restore", "recover", "undo" ->
@@ -174,7 +177,8 @@ final class CommandAliases {
                   + " deletion, 'lumeo backup restore' restores from a backup";
           case "extend", "expand" ->
               "'lumeo volume resize' grows a volume, 'lumeo pool extend' grows a pool";
-          case "move", "migrate" -> "'lumeo migration start' moves a volume to another pool";
+          case "move", "migrate", "volume move" ->
+              "'lumeo migration start' moves a volume to another pool";
           case "schedule", "cron" -> "'lumeo policy add' schedules snapshots";
           case "start", "init" -> "'lumeo up' creates a pool and serves it";
           case "stop", "down" -> "Ctrl-C or SIGTERM stops 'lumeo up'";

@@ -276,6 +276,9 @@ public final class LumeoCommand {
 
   /// Abbreviations and typos. Picocli's own guess for 'down' is 'doctor'.
   private static String guess(String word, Set<String> known) {
+    if (word.matches("-\\w")) {
+      return ""; // one letter from every other short option
+    }
     return known.stream()
         .filter(each -> each.startsWith(word))
         .findFirst()

@@ -623,7 +623,7 @@ class ConfigurationReaderTest {
                 "hosts: {a: lvm}\n"))
         .containsExactly(
             "conf.d/1.yaml:1:1: state: duplicate key 'state': already defined at 1:1",
-            "conf.d/1.yaml:2:16: hosts[a].name: host 'a' is already defined at 2:16;"
+            "conf.d/1.yaml:2:16: hosts[a].name: system 'a' is already defined at 2:16;"
                 + " choose another name",
             "conf.d/1.yaml:3:12: pollInterval: duplicate key 'pollInterval': already"
                 + " defined at 3:12",

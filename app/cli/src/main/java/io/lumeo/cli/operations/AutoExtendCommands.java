@@ -3,7 +3,6 @@ package io.lumeo.cli.operations;
 import io.lumeo.agent.runs.AutoExtendExplanation;
 import io.lumeo.cli.CliHostOptions;
 import io.lumeo.cli.CliSession;
-import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.service.policy.MaintenanceService;
 import io.lumeo.service.policy.PolicyRunService;
@@ -29,13 +28,8 @@ record AutoExtendCommands(CliSession session) {
 
   @Command(name = "explain", description = "Show what each auto-extend rule would do now, and why.")
   int explain(@Mixin CliHostOptions options) throws StorageSystemException, IOException {
-    var growth = new PolicyRunService(session.context(options)).growth();
-    session
-        .printer(options)
-        .list(
-            growth.rows().stream().map(PolicyRunService.GrowthStatus::explanation).toList(),
-            COLUMNS);
-    return ExitCode.overall(growth);
+    return session.print(
+        options, new PolicyRunService(session.context(options)).explainGrowth(), COLUMNS);
   }
 
   @Command(

@@ -73,6 +73,7 @@ class CommandAliasesTest {
     assertThat(lumeo.ok("system show")).contains("80% by 20%");
     lumeo.ok("pool set --auto-extend-at 70% --auto-extend-step 30%");
     assertThat(lumeo.ok("system show")).contains("70% by 30%");
+    assertThat(lumeo.ok("auto-extend explain")).contains("30 % when it is 70 % full");
     lumeo.fails(2, "a step in percent", "pool set --auto-extend-at 70 --auto-extend-step 1G");
     lumeo.ok("pool set --no-auto-extend");
     assertThat(lumeo.ok("system show")).doesNotContain("% by");
@@ -98,6 +99,8 @@ class CommandAliasesTest {
   void wrongCommandSuggestsCorrectOne() {
     lumeo.fails(2, "with: lumeo snapshot create photos", "snapshot photos");
     lumeo.fails(2, "did you mean 'list'?", "snapshot lst");
+    lumeo.fails(2, "'lumeo migration start'", "volume move photos");
+    lumeo.fails(2, "unknown option '-t'; see", "list -t snapshot");
     lumeo.fails(2, "'lumeo pool list' lists", "host list");
     lumeo.fails(2, "did you mean '--file'?", "snapshot restore photos@monday --path /etc");
     lumeo.fails(2, "URLs can name a system", "ls https://db1:8443/photos");

@@ -51,7 +51,10 @@ public final class TrimMeasurement {
     return new JobActionResult.Done(
         bytes == 0
             ? outcome
-            : outcome.withEffects(List.of(MetricUnit.BYTES.format((double) bytes) + " reclaimed")),
+            : outcome.withEffects(
+                List.of(
+                    MetricUnit.BYTES.format((double) bytes)
+                        + " reclaimed from the volume; the pool keeps any of it that snapshots or clones share")),
         OptionalLong.of(bytes));
   }
 

@@ -69,7 +69,7 @@ record TransferSnapshots(
                 source.name())
             .orElseThrow(() ->
                 new StorageSystemException.Busy(
-                    "an earlier transfer of %s to that destination is still running; wait until it has finished"
+                    "the same operation on %s is still running; wait until it has finished"
                         .formatted(source.name())));
   }
 

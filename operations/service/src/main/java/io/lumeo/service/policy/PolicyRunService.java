@@ -1,5 +1,6 @@
 package io.lumeo.service.policy;
 
+import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.backup.UnownedCopies;
@@ -163,18 +164,39 @@ public record PolicyRunService(ServiceContext context) {
   public HostResults<GrowthStatus> growth() throws StorageSystemException, IOException {
     var configuration = context.configuration();
     return context.collectFromHosts(
+        configuration, (inventory, forecasts) -> growth(configuration, inventory, forecasts.get()));
+  }
+
+  /// Explains the growth rules, and the pools that no rule covers but that extend themselves.
+  ///
+  /// @throws StorageSystemException if the selected system fails
+  /// @throws IOException if the configuration or the state database cannot be read
+  public HostResults<AutoExtendExplanation> explainGrowth()
+      throws StorageSystemException, IOException {
+    var configuration = context.configuration();
+    return context.collectFromHosts(
         configuration,
         (inventory, forecasts) -> {
-          IneffectiveSetting.in(configuration, List.of(inventory))
-              .forEach(it -> context.warn(it.message()));
-          return AutoExtendCandidate.of(
-                  inventory.system(), inventory, configuration.growth(), forecasts.get())
-              .stream()
-              .map(item ->
-                  new GrowthStatus(
-                      item, AutoExtendExplanation.of(inventory.system(), item, context.now())))
-              .toList();
+          var ruled = growth(configuration, inventory, forecasts.get());
+          var others =
+              inventory.pools().stream()
+                  .filter(
+                      pool -> ruled.stream().noneMatch(it -> it.item().uuid().equals(pool.uuid())))
+                  .flatMap(pool -> AutoExtendExplanation.ofOwnRule(inventory, pool).stream());
+          return Stream.concat(ruled.stream().map(GrowthStatus::explanation), others).toList();
         });
+  }
+
+  private List<GrowthStatus> growth(
+      Configuration configuration, Inventory inventory, ForecastSource forecasts) {
+    IneffectiveSetting.in(configuration, List.of(inventory))
+        .forEach(it -> context.warn(it.message()));
+    return AutoExtendCandidate.of(inventory.system(), inventory, configuration.growth(), forecasts)
+        .stream()
+        .map(item ->
+            new GrowthStatus(
+                item, AutoExtendExplanation.of(inventory.system(), item, context.now())))
+        .toList();
   }
 
   /// Work on one host.

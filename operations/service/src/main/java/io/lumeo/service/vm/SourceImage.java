@@ -46,7 +46,8 @@ record SourceImage(Path file, ImageFormat format, long sizeBytes) {
   static PinnedFile pin(Path path) throws IOException {
     if (!Files.isRegularFile(path) || !Files.isReadable(path)) {
       throw new StorageException.NotFound(
-          "%s is not a readable regular file; check the path".formatted(path));
+          "%s is not a readable regular file; check the path, which follows the volume's name"
+              .formatted(path));
     }
     return TrustedDirectory.pin(path);
   }
