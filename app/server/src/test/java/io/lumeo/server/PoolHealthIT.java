@@ -156,7 +156,7 @@ class PoolHealthIT {
               "volume import small " + small,
               "volume import home " + fileSystem,
               "snapshot create photos@monday",
-              "clone photos@monday copy",
+              "volume clone photos@monday copy",
               "volume delete copy --yes")) {
         lumeo(command);
         server.poll();
