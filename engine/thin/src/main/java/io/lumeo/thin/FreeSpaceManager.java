@@ -106,7 +106,8 @@ final class FreeSpaceManager {
       pool.requireWritable();
       var metadata = pool.metadata();
       if (!metadata.canAllocate(metadata.blocksForUpdate())) {
-        if (commitsLeft > 0 && metadata.hasUnreleasedBlocks()) {
+        // Not limited: a write must not fail because other writers were faster.
+        if (!metadata.isFull()) {
           return COMMIT_FIRST;
         }
         if (metadataExtender.isDue()) {
@@ -230,9 +231,7 @@ final class FreeSpaceManager {
   }
 
   private void resumeIfMetadataIsFree(String reason) {
-    var metadata = pool.metadata();
-    if (pool.mode() == PoolMode.OUT_OF_METADATA_SPACE
-        && metadata.canAllocate(metadata.blocksForUpdate())) {
+    if (pool.mode() == PoolMode.OUT_OF_METADATA_SPACE && !pool.metadata().isFull()) {
       resume(reason);
     }
   }

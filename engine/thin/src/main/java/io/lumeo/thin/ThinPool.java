@@ -1133,7 +1133,7 @@ public final class ThinPool implements Closeable {
     var metadata = state.metadata();
     if (!metadata.canAllocate(estimate.blocks(metadata))) {
       space.checkLowWater();
-      if (!metadata.canAllocate(metadata.blocksForUpdate())) {
+      if (metadata.isFull()) {
         state.setMode(PoolMode.OUT_OF_METADATA_SPACE, "no metadata block is free");
       }
       throw FreeSpaceManager.outOfMetadataSpace();

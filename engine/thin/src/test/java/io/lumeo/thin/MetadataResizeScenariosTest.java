@@ -18,6 +18,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -144,6 +146,37 @@ class MetadataResizeScenariosTest {
       scenario.checkConsistent();
       scenario.reopen();
       assertHolds(scenario.device(0, 40_000), 0, BLOCK, 2);
+    }
+  }
+
+  @Test
+  void concurrentWritersAreRejectedOnlyWhenNoCommitCanHelp() throws IOException {
+    int writers = 32;
+    try (var scenario = new ThinPoolFixture(SMALL, 40_000, BLOCK, PoolOptions.DEFAULT)) {
+      var device = scenario.create(0, 40_000);
+      var next = new AtomicLong();
+      var tasks =
+          Stream.generate(() ->
+                  BackgroundTask.run(() ->
+                      assertThatThrownBy(
+                              () -> {
+                                while (true) {
+                                  device.write(
+                                      next.getAndIncrement() * 7919 % 40_000 * BLOCK,
+                                      bytes(1, 512));
+                                }
+                              })
+                          .isInstanceOf(StorageException.OutOfSpace.class)))
+              .limit(writers)
+              .toList();
+      for (var task : tasks) {
+        task.join();
+      }
+      scenario.pool().commit();
+
+      assertThat(scenario.eventsOf(PoolEvent.ModeChanged.class))
+          .extracting(PoolEvent.ModeChanged::to)
+          .containsExactly(PoolMode.OUT_OF_METADATA_SPACE);
     }
   }
 

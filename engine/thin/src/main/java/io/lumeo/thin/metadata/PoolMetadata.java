@@ -270,8 +270,17 @@ public final class PoolMetadata {
   /// Returns the metadata blocks that updates can use before they are rejected, assuming that
   /// everything is committed.
   public long blocksLeftForChanges() {
+    return Math.max(0, surplusAfterCommit());
+  }
+
+  /// Returns whether an update that adds a mapping would not fit even after a commit.
+  public boolean isFull() {
+    return surplusAfterCommit() < 0;
+  }
+
+  private long surplusAfterCommit() {
     var idle = new MetadataSpaceEstimator(transaction, dataMap, deviceCount, 0, heldRoot != 0);
-    return Math.max(0, transaction.freeBlockCount() - blocksForUpdate(idle));
+    return transaction.freeBlockCount() - blocksForUpdate(idle);
   }
 
   /// The free blocks required for an update that adds a mapping or a device.
