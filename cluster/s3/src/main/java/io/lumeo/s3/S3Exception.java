@@ -146,7 +146,10 @@ public final class S3Exception extends IOException {
               : Code.SERVICE_UNAVAILABLE.exception(String.valueOf(failure.getMessage()));
       case UNREACHABLE, NOT_LEADER, LEASE_LOST, NO_SESSION, OUT_OF_ORDER ->
           Code.SERVICE_UNAVAILABLE.exception("the cluster is unavailable; try again");
-      case DENIED, DAMAGED, FAILED -> internal();
+      case DAMAGED ->
+          Code.INTERNAL_ERROR.exception(
+              "the stored data is damaged or lost; the cluster's administrator can restore it from a backup");
+      case DENIED, FAILED -> internal();
     };
   }
 
