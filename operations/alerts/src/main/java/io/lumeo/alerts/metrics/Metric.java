@@ -137,7 +137,8 @@ public enum Metric {
   EXTENSION_FAILED("host target", "1 if the last extension of the target failed."),
   OPERATIONS_TOTAL(Type.COUNTER, "op result", "Operations on storage."),
   OPERATION_DURATION_SECONDS(Type.HISTOGRAM, "op", "How long operations on storage took."),
-  TRIM_RECLAIMED_BYTES_TOTAL(Type.COUNTER, "host", "Space that trims returned to their pools."),
+  TRIM_RECLAIMED_BYTES_TOTAL(
+      Type.COUNTER, "host", "Space that trims unmapped, including what snapshots still hold."),
   ALERTS_SENT_TOTAL(Type.COUNTER, "channel result", "Attempts to deliver a message."),
   ALERT_CHANNEL_FAILING("channel", "1 if the last attempt on the channel failed."),
   BUILD_INFO(Type.INFO, "version", "The running version of Lumeo.");
