@@ -184,7 +184,7 @@ class PrometheusReadsOurMetricsIT {
                         TimeSource.system(),
                         new Random(2)),
                     LocalCommandRunner.direct()),
-            AgentMonitoring.factory("test"),
+            agentState -> AgentMonitoring.open(agentState, "test"),
             new SecretReader(_ -> Optional.empty()));
     try (var agent = Agent.open(configuration, parts);
         var threads = Executors.newSingleThreadExecutor()) {

@@ -279,7 +279,7 @@ class ListCommandsTest {
         environment.time(),
         environment.random(),
         new HostResolver(environment).hostFactory(),
-        AgentMonitoring.factory("1"),
+        agentState -> AgentMonitoring.open(agentState, "1"),
         environment.secrets());
   }
 }

@@ -316,7 +316,7 @@ class NativePoolOperationsTest {
             TimeSource.system(),
             new Random(1),
             this::open,
-            AgentMonitoring.factory("test"),
+            agentState -> AgentMonitoring.open(agentState, "test"),
             new SecretReader(_ -> Optional.empty()));
     try (var agent = Agent.open(directory.resolve("lumeo.yaml"), parts)) {
       var running =

@@ -281,7 +281,7 @@ class OperationsCommandsTest {
             around.time(),
             around.random(),
             new HostResolver(around).hostFactory(),
-            AgentMonitoring.factory("test"),
+            agentState -> AgentMonitoring.open(agentState, "test"),
             new SecretReader(around.environment()));
     Agent.open(directory.resolve("lumeo.yaml"), parts).close();
     lumeo.ok("snapshot create vg/mail by-hand");

@@ -131,13 +131,6 @@ public final class AgentMonitoring implements MonitoringListener {
             metrics);
   }
 
-  /// The factory for an agent's monitoring.
-  ///
-  /// @param version of this program
-  public static MonitoringListener.Factory factory(String version) {
-    return state -> open(state, version);
-  }
-
   /// Creates the monitoring of an agent.
   ///
   /// @param version of this program
