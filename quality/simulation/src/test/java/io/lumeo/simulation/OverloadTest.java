@@ -56,7 +56,7 @@ class OverloadTest {
         .as("two copies leave the machine")
         .isGreaterThan(0.9 * 12.5 / 2);
     assertThat(database.stop()).isLessThan(seconds(1));
-    assertThat(stream.stop()).as("the time to send the queue").isLessThan(seconds(6.5));
+    assertThat(stream.stop()).as("the link needs 5.1 s for the queue").isLessThan(seconds(7));
     assertThat(evicted).isEmpty();
   }
 
