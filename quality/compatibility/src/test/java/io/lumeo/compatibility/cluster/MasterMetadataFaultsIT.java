@@ -35,9 +35,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.FutureTask;
@@ -260,12 +263,13 @@ class MasterMetadataFaultsIT {
   void tableFileOfTheLeaderIsDamaged() throws IOException {
     startWithFiles();
     var leader = cluster.leader();
-    var table = tables(snapshots(leader)).getFirst();
-    try (var file = new RandomAccessFile(table.toFile(), "rw")) {
-      file.writeLong(0);
-    }
 
-    assertThatThrownBy(() -> list(leader)).isInstanceOf(ClusterException.class);
+    var table =
+        await()
+            .pollInSameThread()
+            .until(() -> damageUncachedTable(leader), Optional::isPresent)
+            .orElseThrow();
+
     assertThat(cluster.process(leader).awaitEnd()).isNotZero();
     awaitLog(leader, "the file metadata is damaged", String.valueOf(table.getFileName()));
     cluster.kill(leader);
@@ -275,6 +279,29 @@ class MasterMetadataFaultsIT {
     awaitLog(
         leader, "is rejoining the Raft group", "installed the snapshot", "joined the Raft group");
     assertNothingLost();
+  }
+
+  /// Damages a new table file, and returns it if a listing then fails. A background scan may have
+  /// cached its block first, in which case the damage is undone.
+  private Optional<Path> damageUncachedTable(String master) throws IOException {
+    addFiles();
+    takeSnapshot(master);
+    var tables = new ArrayList<Path>();
+    for (var checkpoint : find(snapshots(master), "checkpoint.*")) {
+      tables.addAll(find(checkpoint, "*.sst"));
+    }
+    var table = Collections.max(tables, Comparator.comparing(Path::getFileName));
+    try (var file = new RandomAccessFile(table.toFile(), "rw")) {
+      long original = file.readLong();
+      file.seek(0);
+      file.writeLong(0);
+      list(master);
+      file.seek(0);
+      file.writeLong(original);
+      return Optional.empty();
+    } catch (ClusterException _) {
+      return Optional.of(table);
+    }
   }
 
   @Test
