@@ -24,6 +24,7 @@ jobs:
           - simulator-scenarios
           - cluster-overload
           - cluster-faults
+          - cluster-masters
           - cluster-clients
           - hosts
           - compatibility
