@@ -27,6 +27,9 @@ jobs:
           - cluster-masters
           - cluster-clients
           - hosts
+          - packages
+          - mounts
+          - pools
           - compatibility
     runs-on: ubuntu-24.04
     timeout-minutes: 90
