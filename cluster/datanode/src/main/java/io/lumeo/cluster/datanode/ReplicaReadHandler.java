@@ -87,12 +87,23 @@ final class ReplicaReadHandler {
         });
   }
 
+  /// Reads a block for a resync. A damaged block counts as changed, because a reconciliation then
+  /// takes it from another replica, which may lack the last unflushed write.
   CompletableFuture<DataReply> fetch(FetchBlock request) throws ClusterException {
     long offset = (long) request.block() * geometry.blockBytes();
     return readClosed(
         request.pid(),
         request.generation(),
-        replica -> readBytes(replica, offset, geometry.blockBytes(), request.sha256()));
+        replica ->
+            FutureCombinators.recover(
+                readBytes(replica, offset, geometry.blockBytes(), request.sha256()),
+                Code.DAMAGED,
+                failure -> {
+                  if (replica.changeTracker != null) {
+                    replica.changeTracker.recordChange(request.block(), request.block() + 1);
+                  }
+                  throw failure;
+                }));
   }
 
   static String sha256(byte[] bytes) {

@@ -142,6 +142,19 @@ class DatanodeResyncTest {
   }
 
   @Test
+  void aBlockThatRecoveryTookFromAnotherReplicaIsCopiedAgain() {
+    a.write(first(1, 1), 2);
+    b.write(first(1, 1), 1);
+    c.finish(sync(1, 2, 1, ResyncMode.PRECOPY, "a"));
+    assertThat(a.store().flip(1, 0)).isTrue();
+    b.finish(sync(1, 3, 1, ResyncMode.RECONCILE, "a", "b"));
+
+    c.finish(sync(1, 2, 2, ResyncMode.FINAL, "a", "b"));
+
+    assertThat(c.blocks(1)).isEqualTo(b.blocks(1));
+  }
+
+  @Test
   void blocksFromASecondSourceAreComparedAgain() {
     a.write(first(1, 1), 1, 1);
     b.write(first(1, 1), 2, 2);
