@@ -132,12 +132,21 @@ final class ReplicaCommandHandler {
         prepared(ReplicaHeader.unfinished(entry.thin(), entry.pinned()), entry)
             .withState(ReplicaState.COMPLETE);
     // First delete any remains of an attempt that crashed.
-    return FutureCombinators.then(
-        table.delete(replica, 0),
-        _ ->
-            entry.origin() == 0
-                ? mover.createEmpty(replica, header)
-                : mover.createChild(replica, header, entry.origin(), entry.originGeneration()));
+    CompletableFuture<Ack> created =
+        FutureCombinators.then(
+            table.delete(replica, 0),
+            _ ->
+                entry.origin() == 0
+                    ? mover.createEmpty(replica, header)
+                    : mover.createChild(replica, header, entry.origin(), entry.originGeneration()));
+    // The failed disk may return with the replica, so a duplicate request must not create another.
+    return FutureCombinators.recover(
+        created,
+        ClusterException.Code.FAILED,
+        failure ->
+            table
+                .delete(replica, entry.generation())
+                .thenCompose(_ -> CompletableFuture.failedFuture(failure)));
   }
 
   private static ReplicaHeader prepared(ReplicaHeader header, PrepareEntry entry) {

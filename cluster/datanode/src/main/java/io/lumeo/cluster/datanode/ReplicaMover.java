@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
 /// Creates replicas on disks and moves them between disks. Every method runs in the replica's
 /// queue. The parent's queue is entered second, and a parent has the lower pid, so there is no
 /// deadlock.
+///
+/// A disk that fails during one of these steps may return with a complete copy. That copy's
+/// generation therefore takes no more writes on this datanode, or the copy could hide them.
 final class ReplicaMover {
   private static final System.Logger LOG = System.getLogger(ReplicaMover.class.getName());
 
@@ -112,7 +115,18 @@ final class ReplicaMover {
     var parent = table.find(replica.header().lineage().parent());
     return replica
         .flush()
-        .thenCompose(_ -> copy(replica, repair, replica.pid, to, parent, replica.header()))
+        .thenCompose(_ ->
+            FutureCombinators.recover(
+                copy(replica, repair, replica.pid, to, parent, replica.header()),
+                Code.FAILED,
+                failure -> {
+                  replica.fence(
+                      new ClusterException(
+                          Code.NO_SESSION,
+                          "a disk failed while extent %d was moving; open the extent again"
+                              .formatted(replica.pid)));
+                  throw failure;
+                }))
         .thenCompose(copy -> {
           table.put(replica, to, copy.header());
           return FutureCombinators.recover(
@@ -155,8 +169,10 @@ final class ReplicaMover {
                     FutureCombinators.recover(
                         copy(parent, BlockSupplier.NONE, replica.pid, to, null, header),
                         failure ->
-                            logMoveFailure(replica, failure)
-                                .thenCompose(_ -> share(replica, header, parent))))
+                            failure.code() == Code.FAILED
+                                ? failedFuture(failure)
+                                : logMoveFailure(replica, failure)
+                                    .thenCompose(_ -> share(replica, header, parent))))
                 .orElseGet(() -> share(replica, header, parent)));
   }
 

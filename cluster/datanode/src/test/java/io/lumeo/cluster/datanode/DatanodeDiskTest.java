@@ -6,6 +6,7 @@ import static io.lumeo.cluster.datanode.DatanodeFixture.child;
 import static io.lumeo.cluster.datanode.DatanodeFixture.disk;
 import static io.lumeo.cluster.datanode.DatanodeFixture.fill;
 import static io.lumeo.cluster.datanode.DatanodeFixture.first;
+import static io.lumeo.cluster.datanode.DatanodeFixture.next;
 import static io.lumeo.cluster.datanode.DatanodeFixture.sync;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -215,6 +216,41 @@ class DatanodeDiskTest {
     }
   }
 
+  @SeededTest(seeds = 10)
+  void aCopyOnAFailedDiskNeverHidesLaterWrites(Random random) {
+    for (var kind : List.of("new", "child", "promoted")) {
+      boolean failed = true;
+      for (int step = 0; failed; step++) {
+        var fixture = new DatanodeFixture(random);
+        var node =
+            fixture.node(
+                "a", DatanodeFixture.disk("fast", true, 4), DatanodeFixture.disk("slow", false, 4));
+        node.store(0).fill();
+        node.write(first(1, 1));
+        node.store(0).resetCapacity();
+        node.store(0).cutPowerAfter(step);
+        long pid = kind.equals("promoted") ? 1 : 2;
+        if (pid == 1) {
+          node.tell(new SetProvisioning(2, List.of(1L), true, true));
+          fixture.pass(Duration.ofSeconds(2));
+        } else {
+          long parent = kind.equals("child") ? 1 : 0;
+          var entry = new PrepareEntry(2, 2, 0, parent, parent, true, true, SessionMode.FRESH);
+          node.prepare(entry);
+          node.prepare(entry); // a duplicate
+        }
+
+        boolean acknowledged = node.refusal(fill(pid, pid, 1, 0, 9, true)) == null;
+        failed = node.store(0).isPowerCut();
+        node.crash();
+
+        if (acknowledged || !failed) {
+          assertThat(node.blocks(pid)).as("%s, step %d", kind, step).containsExactly(9);
+        }
+      }
+    }
+  }
+
   @Test
   void aResyncContinuesOnAnotherDiskWhenFull() {
     var node = twoDisks(rig);
@@ -283,7 +319,9 @@ class DatanodeDiskTest {
     node.store(0).fill();
     node.store(1).fail();
 
-    assertThat(node.refusal(fill(1, 1, 2, 1, 2, false))).isEqualTo(Code.NO_SPACE);
+    assertThat(node.refusal(fill(1, 1, 2, 1, 2, false))).isEqualTo(Code.NO_SESSION);
+    node.write(next(1, 2, SessionMode.REPLAY));
+    assertThat(node.refusal(fill(1, 2, 1, 1, 2, false))).isEqualTo(Code.NO_SPACE);
     assertThat(node.blocks(1)).containsExactly(1);
   }
 
