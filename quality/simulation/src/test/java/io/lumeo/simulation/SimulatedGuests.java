@@ -34,7 +34,7 @@ final class SimulatedGuests {
     final SimulatedEventLoop loop;
     final MigratableVolume volume;
 
-    /// The volume's last rollback when it was opened.
+    /// The model's [VolumeModel#branch] when the volume was opened.
     final long branch;
 
     /// A paused guest only reads, as a destination does before the switchover.
@@ -184,7 +184,7 @@ final class SimulatedGuests {
         cluster.gateway(gateway).openAsync(uuid),
         volume -> {
           var connection =
-              new Connection(name, uuid, gateway, loop, volume, cluster.state().branch(uuid));
+              new Connection(name, uuid, gateway, loop, volume, models.of(uuid).branch());
           connections.add(connection);
           then.accept(connection);
         },
@@ -338,7 +338,7 @@ final class SimulatedGuests {
   }
 
   private boolean isRolledBack(Connection connection) {
-    return cluster.state().branch(connection.uuid) > connection.branch;
+    return models.of(connection.uuid).branch() > connection.branch;
   }
 
   private void later(Connection connection, Runnable action) {

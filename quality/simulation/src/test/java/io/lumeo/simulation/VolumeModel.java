@@ -182,6 +182,8 @@ final class VolumeModel {
   /// The epoch of the newest lease; 0 for a snapshot, and while there has been none.
   private long epoch;
 
+  private long branch;
+
   VolumeModel(String name) {
     this.name = name;
   }
@@ -212,6 +214,11 @@ final class VolumeModel {
     return epoch;
   }
 
+  /// Increases with each rollback. Unlike the master's record, it outlives the volume.
+  long branch() {
+    return branch;
+  }
+
   boolean holds(long lease) {
     return lease == epoch;
   }
@@ -233,6 +240,7 @@ final class VolumeModel {
   ///
   /// @param drained whether the source's writer has flushed for it, and not crashed
   void copy(VolumeModel source, boolean drained) {
+    branch++;
     epoch = 0;
     bytes.clear();
     for (var place : source.bytes) {
