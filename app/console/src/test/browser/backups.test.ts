@@ -127,6 +127,7 @@ test('a backup is restored; damage and a missing disk are shown; and everything 
   await page.getByRole('button', { name: 'Free space' }).click();
   await visit.confirm('Free space');
 
+  await page.goto('about:blank'); // or a refresh of the list may lose the disk halfway
   renameSync(vault, `${vault}-unplugged`);
   await page.goto('/backups');
   await page.getByText('Unavailable').waitFor();
