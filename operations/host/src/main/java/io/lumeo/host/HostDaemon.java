@@ -5,6 +5,7 @@ import io.lumeo.common.DeferredInterrupt;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Set;
@@ -36,15 +37,31 @@ public final class HostDaemon {
 
   /// @param lock held by the daemon in charge
   /// @param helperLock held by the root helper, which has precedence
-  record DaemonFiles(Path lock, Path helperLock, Path socket, Path log) {
+  /// @param startLock held by a daemon on demand from before its JVM starts, so that an overloaded
+  ///   host does not start more and more of them
+  record DaemonFiles(Path lock, Path helperLock, Path startLock, Path socket, Path log) {
     static DaemonFiles create(Path directory, String namespace) throws IOException {
       Files.setPosixFilePermissions(
           Files.createDirectories(directory), PosixFilePermissions.fromString("rwxr-xr-x"));
       return new DaemonFiles(
           directory.resolve(namespace + ".lock"),
           directory.resolve(namespace + ".helper"),
+          directory.resolve(namespace + ".start"),
           directory.resolve(namespace + SOCKET_SUFFIX),
           directory.resolve(namespace + ".log"));
+    }
+
+    /// Whether a daemon is starting or running. The locks are tested in the order of their use.
+    boolean hasDaemon() throws IOException {
+      return LockFile.isHeld(startLock) || LockFile.isHeld(lock) || LockFile.isHeld(helperLock);
+    }
+
+    /// Replaces the file, because `flock(1)` does not tell which descriptor holds the lock.
+    void releaseStartLock() throws IOException {
+      Files.move(
+          Files.createTempFile(startLock.resolveSibling("."), "start", null),
+          startLock,
+          StandardCopyOption.ATOMIC_MOVE);
     }
   }
 
@@ -108,6 +125,7 @@ public final class HostDaemon {
   public void runOnDemand() throws IOException, InterruptedException {
     do {
       try (var lock = LockFile.tryAcquire(files.lock()).orElse(null)) {
+        files.releaseStartLock();
         if (lock != null) {
           supervise(Set.of(), true);
         }
@@ -157,7 +175,6 @@ public final class HostDaemon {
   }
 
   private boolean hasWork() throws IOException {
-
     return !devices.records(devices::isSupervisedHere).isEmpty() || !devices.unreleased().isEmpty();
   }
 

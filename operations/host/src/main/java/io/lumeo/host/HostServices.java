@@ -37,6 +37,7 @@ interface HostServices {
   /// are valid.
   String namespace() throws IOException;
 
-  /// Starts the [HostDaemon] unless it is running, and does not wait for it. A failure is logged.
+  /// Starts the [HostDaemon] unless it is starting or running, and does not wait for it. A failure
+  /// is logged.
   void startDaemon();
 }

@@ -17,7 +17,7 @@ import java.util.StringJoiner;
 final class LinuxHostServices implements HostServices {
   private static final System.Logger LOG = System.getLogger(LinuxHostServices.class.getName());
 
-  /// Less than an idle daemon runs. A second daemon would exit at once.
+  /// Limits the attempts with a daemon that fails. Less than an idle daemon runs.
   private static final Duration START_INTERVAL = Duration.ofSeconds(5);
 
   private final ExternalToolRunner tools = new ExternalToolRunner();
@@ -66,11 +66,11 @@ final class LinuxHostServices implements HostServices {
     }
     try {
       var files = HostDaemon.DaemonFiles.create(HostDaemon.DIRECTORY, namespace());
-      if (!LockFile.isHeld(files.lock()) && !LockFile.isHeld(files.helperLock())) {
+      if (!files.hasDaemon()) {
         nextStartNanos = System.nanoTime() + START_INTERVAL.toNanos();
         launch(
             launcher.contains("/") ? Path.of(launcher).toAbsolutePath().toString() : launcher,
-            files.log());
+            files);
       }
     } catch (IOException e) {
       LOG.log(
@@ -82,7 +82,7 @@ final class LinuxHostServices implements HostServices {
 
   /// A service is restarted if it is killed, but runs in the namespaces of process 1. Its name is
   /// unique, because the last daemon may still be exiting.
-  private void launch(String launcher, Path log) throws IOException {
+  private void launch(String launcher, HostDaemon.DaemonFiles files) throws IOException {
     var command = new ArrayList<String>();
     if (ExternalToolRunner.hasSystemd() && isInHostNamespace()) {
       command.addAll(
@@ -102,10 +102,20 @@ final class LinuxHostServices implements HostServices {
       command.addAll(ExternalToolRunner.ownScope("supervisor of attached volumes"));
       command.addAll(
           List.of(
-              "setsid", "-f", "sh", "-c", "umask 077; exec \"$@\" >>\"$0\" 2>&1", log.toString()));
+              "setsid",
+              "-f",
+              "sh",
+              "-c",
+              "umask 077; exec \"$@\" >>\"$0\" 2>&1",
+              files.log().toString()));
     }
     command.addAll(
         List.of(
+            "flock",
+            "--nonblock",
+            "--conflict-exit-code=0",
+            "--no-fork",
+            files.startLock().toString(),
             "env",
             "-C",
             "/",

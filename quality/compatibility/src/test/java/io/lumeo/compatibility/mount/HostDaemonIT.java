@@ -20,11 +20,23 @@ class HostDaemonIT {
       mount -t tmpfs none /run
       daemons() { pgrep -f 'Mai[n] helper'; }
       await() { until eval "$1"; do sleep 0.2; done; }
+
+      # The launcher of the first daemon hangs, and no command or server starts another.
+      cat >hook <<'SCRIPT'
+      if grep -q on-demand /proc/$$/cmdline; then
+        echo $$ >>/run/starts
+        until [ -e /run/continue ]; do sleep 0.2; done
+      fi
+      SCRIPT
+      export BASH_ENV=$PWD/hook
       lumeo up pool --nbd unix --rest 0 --volume-size 64M >up.log 2>&1 &
       await 'test -e pool/server.json'
       lumeo volume create second 64M
       lumeo volume mount vol0 one --fs ext4
       lumeo volume mount second two --fs ext4
+      await 'test -s /run/starts'
+      [ "$(wc -l </run/starts)" = 1 ]
+      touch /run/continue
       await '[ "$(daemons | wc -l)" = 1 ] && ls /run/lumeo-host/*.sock'
 
       # I/O needs no daemon, and the next command starts one that catches up.
