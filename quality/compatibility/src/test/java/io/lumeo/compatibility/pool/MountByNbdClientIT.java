@@ -184,6 +184,9 @@ class MountByNbdClientIT {
         [ "$(df -m --output=size /mnt/vol0 | tail -n 1)" -gt 300 ]
         [ "$(dmesg | grep -c 'reconnected socket')" = 0 ]
 
+        # Large writes would fill the socket, and no timer runs while the kernel waits to send.
+        mount -o remount,noinit_itable /mnt/vol0; sync
+
         # A request that is in flight outlasts its timer, and then its server.
         stuck=$(dmesg | grep -c 'stuck request' || true)
         kill -STOP "$(cat up.pid)"
