@@ -487,6 +487,16 @@ class ScriptsIT {
   }
 
   @Test
+  void failureOfAnEarlierRunDoesNotFailACheck() throws IOException {
+    var script = devInARepository();
+    var reports = Files.createDirectories(scratch.resolve("engine/thin/target/failsafe-reports"));
+    var summary = Files.createFile(reports.resolve("failsafe-summary.xml"));
+    program(programs.resolve("mvn"), "[[ $* != *integration* || ! -e '%s' ]]".formatted(summary));
+
+    run(script, javaHome(), "check").expectSuccess();
+  }
+
+  @Test
   void killedCheckDoesNotReportSuccess() throws IOException {
     var script = devInARepository();
     program(programs.resolve("shellcheck"), "kill $PPID");
