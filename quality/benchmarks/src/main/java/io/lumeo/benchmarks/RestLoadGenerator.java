@@ -64,7 +64,7 @@ final class RestLoadGenerator implements AutoCloseable {
   private void watch(InputStream stream) {
     try (var lines = new BufferedReader(new InputStreamReader(stream, StandardCharsets.UTF_8))) {
       for (var line = lines.readLine(); line != null; line = lines.readLine()) {
-        if (line.startsWith("data: {\"name\":\"" + LAST + "\"")) {
+        if (line.startsWith("data: ") && line.contains("\"name\":\"" + LAST + "\"")) {
           waiting.countDown();
           return;
         }
