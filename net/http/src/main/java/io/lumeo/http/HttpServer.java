@@ -13,6 +13,7 @@ import io.helidon.webserver.http.DirectHandlers;
 import io.helidon.webserver.http.HttpRouting;
 import io.helidon.webserver.http1.Http1Config;
 import io.helidon.webserver.http1.Http1ConnectionSelector;
+import io.lumeo.common.TcpPorts;
 import io.lumeo.common.json.Json;
 import io.lumeo.problem.ProblemCode;
 import java.io.IOException;
@@ -24,7 +25,6 @@ import java.lang.System.Logger.Level;
 import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Path;
@@ -112,9 +112,7 @@ public final class HttpServer implements AutoCloseable {
       InetSocketAddress address, @Nullable TlsCertificateFiles certificates, Handler handler)
       throws IOException {
     // Helidon only logs why it cannot bind.
-    try (var probe = new ServerSocket()) {
-      probe.bind(address);
-    }
+    TcpPorts.requireBindable(address);
     var builder =
         configure(WebServer.builder())
             .shutdownHook(false)

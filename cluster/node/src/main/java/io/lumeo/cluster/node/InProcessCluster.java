@@ -1,15 +1,19 @@
 package io.lumeo.cluster.node;
 
+import io.lumeo.common.RetryWindow;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -25,7 +29,7 @@ public final class InProcessCluster implements Closeable {
   private static final System.Logger LOG = System.getLogger(InProcessCluster.class.getName());
 
   /// Only a hang exceeds it.
-  private static final Duration START_TIMEOUT = Duration.ofMinutes(5);
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   private final LocalCluster layout;
   private final TestRpcInterceptor interceptor;
@@ -136,18 +140,46 @@ public final class InProcessCluster implements Closeable {
         : node;
   }
 
-  /// Stops a node cleanly.
+  /// Stops a node cleanly and waits until its ports are free.
   ///
   /// @throws IOException if it does not stop cleanly
   public void stop(String name) throws IOException {
-    Objects.requireNonNull(running.remove(name), name + " is not running").close();
+    stop(Objects.requireNonNull(running.remove(name), name + " is not running"));
+  }
+
+  /// A closed socket stays bound while a child process that another thread is starting holds a
+  /// copy.
+  private static void stop(ClusterNode node) throws IOException {
+    node.close();
+    var retries = new RetryWindow(TIMEOUT, Duration.ofMillis(5));
+    for (var address : listenAddresses(node.configuration())) {
+      while (!PortChecker.isFree(address.getHostString(), address.getPort())) {
+        if (!retries.awaitNextAttempt()) {
+          throw new IOException(
+              "%s has stopped, but %s is still in use"
+                  .formatted(node.configuration().id(), address));
+        }
+      }
+    }
+  }
+
+  private static List<InetSocketAddress> listenAddresses(NodeConfiguration node) {
+    var addresses = new ArrayList<InetSocketAddress>();
+    addresses.add(new InetSocketAddress(node.listen(), node.port()));
+    if (node.role() instanceof NodeConfiguration.MasterConfig master) {
+      addresses.add(new InetSocketAddress(node.listen(), master.raftPort()));
+    } else if (node.role() instanceof NodeConfiguration.GatewayConfig gateway) {
+      Optional.ofNullable(gateway.nbdAddress()).ifPresent(addresses::add);
+      Optional.ofNullable(gateway.s3()).map(S3ListenerConfig::address).ifPresent(addresses::add);
+    }
+    return addresses;
   }
 
   /// Waits until the leader counts all nodes of the layout as up.
   ///
   /// @throws IOException on timeout, or if a node has failed
   public void awaitReady() throws IOException {
-    layout.awaitReady(START_TIMEOUT, failures::isEmpty);
+    layout.awaitReady(TIMEOUT, failures::isEmpty);
   }
 
   /// Stops gateways, then datanodes, then masters.
@@ -160,7 +192,7 @@ public final class InProcessCluster implements Closeable {
     nodes.sort(Comparator.comparing(node -> node.configuration().peer().role()));
     for (var node : nodes.reversed()) {
       try {
-        node.close();
+        stop(node);
       } catch (IOException e) {
         failures.add(e);
       }

@@ -1,9 +1,9 @@
 package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.common.TcpPorts;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.util.Optional;
 
 /// Checks whether TCP ports are free by binding them briefly.
@@ -37,8 +37,8 @@ public final class PortChecker {
   }
 
   private static Optional<String> bindError(String address, int port) {
-    try (var socket = new ServerSocket()) {
-      socket.bind(new InetSocketAddress(address, port));
+    try {
+      TcpPorts.requireBindable(new InetSocketAddress(address, port));
       return Optional.empty();
     } catch (IOException e) {
       return Optional.of(String.valueOf(e.getMessage()));

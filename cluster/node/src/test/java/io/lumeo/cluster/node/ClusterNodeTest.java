@@ -28,7 +28,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -221,6 +225,35 @@ class ClusterNodeTest {
         .hasMessageContaining("has no certificate yet");
     assertThatThrownBy(() -> LocalCluster.create(new ClusterAdminDirectory(directory), shape))
         .isInstanceOf(StorageException.AlreadyExists.class);
+  }
+
+  /// A starting child process holds copies of all sockets of this process, even closed ones.
+  @Test
+  void nodeRestartsWhileAnotherThreadStartsProcesses() throws Exception {
+    var done = new AtomicBoolean();
+    try (var cluster = InProcessCluster.start(directory, 1, 0, 1);
+        var threads = Executors.newCachedThreadPool()) {
+      Callable<Void> spawn =
+          () -> {
+            while (!done.get()) {
+              new ProcessBuilder("true").start().waitFor();
+            }
+            return null;
+          };
+      var spawners = Stream.generate(() -> threads.submit(spawn)).limit(4).toList();
+      try {
+        for (int i = 0; i < 30; i++) {
+          cluster.stop("gateway-1");
+          cluster.start("gateway-1");
+        }
+      } finally {
+        done.set(true);
+      }
+      for (var spawner : spawners) {
+        spawner.get();
+      }
+      assertThat(get(cluster.layout().node("gateway-1"), "/metrics")).startsWith("200");
+    }
   }
 
   @Test
