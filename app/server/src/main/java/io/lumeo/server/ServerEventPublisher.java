@@ -7,6 +7,7 @@ import io.lumeo.agent.MonitoringListener;
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.monitoring.AgentMonitoring;
+import io.lumeo.alerts.AlertEngine;
 import io.lumeo.alerts.HealthOverview;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
@@ -169,6 +170,7 @@ final class ServerEventPublisher implements MonitoringListener {
     private final Optional<PoolHandle> pool;
 
     private long lastPublished;
+    private AlertEngine.Revision alertRevision;
     private Map<String, AlertView> alerts;
     private @Nullable ThinPoolView seen;
 
@@ -177,6 +179,7 @@ final class ServerEventPublisher implements MonitoringListener {
       this.tasks = tasks;
       this.pool = pool;
       this.lastPublished = lastLine();
+      this.alertRevision = watch.alertRevision();
       this.alerts = alertsNow();
       this.seen = pool.isPresent() ? pool.get().pool() : null;
     }
@@ -246,6 +249,10 @@ final class ServerEventPublisher implements MonitoringListener {
     /// Publishes alerts whose state, severity or remedy changed. A changed value alone is not
     /// published.
     private void alerts() {
+      var revision = watch.alertRevision();
+      if (revision.equals(alertRevision)) {
+        return;
+      }
       var now = alertsNow();
       now.forEach((id, alert) -> {
         if (!isSame(alerts.get(id), alert)) {
@@ -256,6 +263,7 @@ final class ServerEventPublisher implements MonitoringListener {
           .filter(id -> !now.containsKey(id))
           .forEach(id -> events.publishDeleted(ServerEventBus.Type.ALERT, id));
       alerts = now;
+      alertRevision = revision;
     }
 
     private Map<String, AlertView> alertsNow() {

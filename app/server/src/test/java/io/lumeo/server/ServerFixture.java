@@ -180,6 +180,14 @@ final class ServerFixture implements AutoCloseable {
     return reply;
   }
 
+  /// Returns the lines of the endless event stream, which the caller must close.
+  Stream<String> events() throws IOException, InterruptedException {
+    var request =
+        HttpRequest.newBuilder(URI.create(origin() + "/api/v1/events"))
+            .header("Authorization", owner);
+    return client.send(request.build(), BodyHandlers.ofLines()).body();
+  }
+
   /// Returns the `Origin` that the web console sends.
   String origin() {
     return "http://127.0.0.1:" + port();

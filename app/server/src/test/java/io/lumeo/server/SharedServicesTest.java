@@ -35,6 +35,18 @@ class SharedServicesTest {
   }
 
   @Test
+  void silenceFromTheCommandLineReachesTheEventStream() throws Exception {
+    try (var server = new ServerFixture(directory);
+        var events = server.events()) {
+      server.awaitAlert();
+      lumeo("alerts silence --for 1h --on local --reason command");
+
+      var silenced = "\"silencedBy\":\"%s\"".formatted(server.awaitAlert().get("silencedBy"));
+      assertThat(events.anyMatch(line -> line.contains(silenced))).isTrue();
+    }
+  }
+
+  @Test
   void theConsoleEndsASilenceOfTheFirstRelease() throws Exception {
     var file = Files.createDirectories(directory.resolve("conf.d")).resolve("silences.yaml");
     Files.writeString(

@@ -86,6 +86,9 @@ public final class AlertEngine {
     }
   }
 
+  /// What [#details] depends on. While it stays equal, only the times in the alerts' texts change.
+  public record Revision(AlertState state, AlertSettings settings, List<Silence> activeSilences) {}
+
   private record ChannelStats(long delivered, long failed, boolean isFailing) {
     ChannelStats plus(NotificationDeliveryAttempt.Result result) {
       var arrived = result == NotificationDeliveryAttempt.Result.DELIVERED;
@@ -333,6 +336,13 @@ public final class AlertEngine {
   public List<AlertDetails> details() {
     return AlertEvaluator.known(
         cache.state(), store.withSilences(setup.settings()), clock.instant());
+  }
+
+  /// Returns the current revision, without the cost of rendering each alert.
+  public Revision revision() {
+    var now = clock.instant();
+    var active = silences().stream().filter(silence -> silence.isActive(now)).toList();
+    return new Revision(cache.state(), setup.settings(), active);
   }
 
   /// The status of everything, as of the last evaluation.

@@ -30,10 +30,13 @@ public record Silence(
     }
   }
 
+  boolean isActive(Instant now) {
+    return !now.isBefore(from) && now.isBefore(until);
+  }
+
   boolean covers(Alert alert, Severity severity, Instant now) {
     return !matchers.isEmpty()
-        && !now.isBefore(from)
-        && now.isBefore(until)
+        && isActive(now)
         && matchers.stream().allMatch(matcher -> matcher.matches(labels(alert, severity)));
   }
 

@@ -410,6 +410,34 @@ class AlertEngineTest {
   }
 
   @Test
+  void revisionChangesWithAlertsRulesAndSilencesButNotWithTimeAlone() {
+    var hour = Duration.ofHours(1);
+    var start = clock.now().plus(hour);
+    var matchers = List.of(LabelMatcher.parse("host=db1"));
+    var silence = new Silence("s1", matchers, start, start.plus(hour), "ann", "new disks");
+    var store = AlertStore.view(database);
+    store.add(silence);
+    List<Runnable> changes =
+        List.of(
+            () -> look(List.of(up("db1"), snapshot(0.95))),
+            () -> clock.advance(hour), // the silence begins
+            () -> store.removeSilence("s1"),
+            () -> store.add(silence),
+            () -> clock.advance(hour), // it ends
+            () ->
+                alerting.reconfigure(
+                    new Config(setup.settings().withRules(List.of()), List.of(), Map.of())));
+
+    for (var change : changes) {
+      var before = alerting.revision();
+      clock.advance(Duration.ofSeconds(1));
+      assertThat(alerting.revision()).isEqualTo(before);
+      change.run();
+      assertThat(alerting.revision()).isNotEqualTo(before);
+    }
+  }
+
+  @Test
   void onlyAPolicyWithAPingAddressIsPinged() throws IOException {
     try (var receiver = RecordingHttpServer.open()) {
       alerting.reconfigure(

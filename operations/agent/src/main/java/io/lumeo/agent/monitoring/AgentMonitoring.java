@@ -237,6 +237,11 @@ public final class AgentMonitoring implements MonitoringListener {
     return alerting.details();
   }
 
+  /// Returns the revision of [#alerts], to detect a change without rendering them.
+  public AlertEngine.Revision alertRevision() {
+    return alerting.revision();
+  }
+
   /// The options by which a pasted command finds this agent's configuration.
   public List<String> commandOptions() {
     return configuration.get().commandOptions();
