@@ -11,5 +11,6 @@ module io.lumeo.common {
   exports io.lumeo.common.text;
   exports io.lumeo.common.binary;
   exports io.lumeo.common.json;
+  exports io.lumeo.common.supervisor;
   exports io.lumeo.common;
 }

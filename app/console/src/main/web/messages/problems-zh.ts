@@ -266,6 +266,8 @@ export const problemsZh: Record<string, string> = {
   'latency-high.meaning': '所有依赖该卷的操作都会变慢。',
   'plan-unfinished.title': '{host} 上有 {value} 项变更已开始但未结束',
   'plan-unfinished.meaning': '可能有卷大于其文件系统，或有步骤只完成了一半。',
+  'component-failed.title': '服务器的一个组件已失败或无响应：{component}',
+  'component-failed.meaning': '卷仍在提供服务，但依赖该组件的功能不可用。服务器会自动重试，排除原因后无需重启。',
   'audit-log-broken.title': '审计记录已损坏，或无法写入',
   'audit-log-broken.meaning': '被修改、截断或重新拼接过的部分不可信；在它无法写入期间，任何主机上都不会执行变更。',
   'channel-failing.title': '通道 {channel} 不接收消息',

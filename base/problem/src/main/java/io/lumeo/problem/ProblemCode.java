@@ -148,6 +148,7 @@ public enum ProblemCode {
   PLAN_UNFINISHED(WARNING),
   AUDIT_LOG_BROKEN(CRITICAL),
   CHANNEL_FAILING(WARNING),
+  COMPONENT_FAILED(CRITICAL),
 
   // Only the doctor finds these, because it opens the repositories.
   BACKUP_INSIDE_POOL(Category.DOCTOR, CRITICAL, null),

@@ -360,6 +360,9 @@ public final class BuiltInAlertRules {
               .remedies(
                   RemedyAction.VERIFY_AUDIT_LOG.of().readOnly(),
                   manual("Check whether the disk that holds the audit log is full."));
+      case COMPONENT_FAILED ->
+          flag(Metric.COMPONENT_FAILED, CRITICAL)
+              .remedies(manual("Fix the cause. The server retries the component by itself."));
       case CHANNEL_FAILING ->
           new RuleBuilder(new Gauge(Metric.ALERT_CHANNEL_FAILING), FLAG)
               .above(warning(1))

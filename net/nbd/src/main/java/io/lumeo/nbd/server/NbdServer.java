@@ -163,11 +163,7 @@ public final class NbdServer implements Closeable {
               exports, NbdServerContext.create(limits, allocator, readers, clock), writerGrace);
       try {
         for (var address : addresses) {
-          if (tls == null && isRemote(address)) {
-            throw new StorageException.InvalidArgument(
-                "cannot serve NBD on %s without TLS; listen on 127.0.0.1"
-                    .formatted(SocketAddressFormatter.format(address)));
-          }
+          requireTlsIfRemote(address, tls);
           server.listeners.add(NbdListener.open(address, shared.contains(address)));
         }
       } catch (IOException | RuntimeException e) {
@@ -177,21 +173,28 @@ public final class NbdServer implements Closeable {
       if (server.holders != null) {
         server.holders.start();
       }
-      server.listeners.forEach(listener -> server.serve(listener, tlsFor(listener.address())));
+      server.listeners.forEach(listener -> server.serve(listener, tlsFor(listener.address(), tls)));
       return server;
     }
+  }
 
-    private @Nullable NbdTlsAcceptor tlsFor(SocketAddress address) {
-      return tls != null && address instanceof InetSocketAddress
-          ? new NbdTlsAcceptor(tls, isRemote(address))
-          : null;
+  /// Listens on one more TCP port, and returns its address.
+  ///
+  /// @param tls see [Builder#tls]; may be null only for a loopback address
+  /// @throws IOException if the address cannot be bound, or the server is closed
+  public InetSocketAddress listen(InetSocketAddress address, @Nullable Supplier<SSLContext> tls)
+      throws IOException {
+    requireTlsIfRemote(address, tls);
+    var listener = NbdListener.open(address, false);
+    synchronized (connections) {
+      if (!closed) {
+        listeners.add(listener);
+        serve(listener, tlsFor(address, tls));
+        return (InetSocketAddress) listener.address();
+      }
     }
-
-    private static boolean isRemote(SocketAddress address) {
-      return address instanceof InetSocketAddress internet
-          && !internet.isUnresolved()
-          && !internet.getAddress().isLoopbackAddress();
-    }
+    listener.close();
+    throw new IOException("the NBD server has stopped");
   }
 
   /// Returns the bound addresses with their actual ports, in the configured order.
@@ -304,6 +307,28 @@ public final class NbdServer implements Closeable {
 
   NbdExportCounters counters(String exportName) {
     return counters.computeIfAbsent(exportName, _ -> new NbdExportCounters());
+  }
+
+  private static void requireTlsIfRemote(SocketAddress address, @Nullable Supplier<SSLContext> tls)
+      throws StorageException {
+    if (tls == null && isRemote(address)) {
+      throw new StorageException.InvalidArgument(
+          "cannot serve NBD on %s without TLS; listen on 127.0.0.1"
+              .formatted(SocketAddressFormatter.format(address)));
+    }
+  }
+
+  private static @Nullable NbdTlsAcceptor tlsFor(
+      SocketAddress address, @Nullable Supplier<SSLContext> tls) {
+    return tls != null && address instanceof InetSocketAddress
+        ? new NbdTlsAcceptor(tls, isRemote(address))
+        : null;
+  }
+
+  private static boolean isRemote(SocketAddress address) {
+    return address instanceof InetSocketAddress internet
+        && !internet.isUnresolved()
+        && !internet.getAddress().isLoopbackAddress();
   }
 
   private void serve(NbdListener listener, @Nullable NbdTlsAcceptor tls) {

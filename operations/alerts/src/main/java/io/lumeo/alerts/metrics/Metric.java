@@ -12,6 +12,7 @@ public enum Metric {
   INVENTORY_AGE_SECONDS("host", "Time since the host's pools and volumes were last read."),
   SCRAPE_AGE_SECONDS("", "Age of the values on this page, which are collected in the background."),
   AUDIT_LOG_BROKEN("", "1 if the audit log fails verification or cannot be written."),
+  COMPONENT_FAILED("component", "1 for each component of the server that has failed or is stuck."),
   UNFINISHED_PLANS("host", "Number of interrupted changes."),
   PROBLEM("host code object", "A problem found by a health check: 1 if minor, otherwise 2."),
   VG_SIZE_BYTES("host vg", "Size of the volume group."),
