@@ -68,7 +68,9 @@ public final class ServedPool implements Closeable {
   private final Optional<InetSocketAddress> nbdAddress;
 
   /// Frees the blocks of deleted volumes in the background: terabytes take minutes.
-  private final ExecutorService reclaimer = Executors.newVirtualThreadPerTaskExecutor();
+  private final ExecutorService reclaimer =
+      Executors.newThreadPerTaskExecutor(
+          Thread.ofPlatform().daemon().name("lumeo-reclaim").factory());
 
   private volatile boolean closing;
 
@@ -391,8 +393,10 @@ public final class ServedPool implements Closeable {
     return service;
   }
 
-  /// Stops writes from waiting for space, which would block the shutdown.
+  /// Stops writes from waiting for space, which would block the shutdown. Those of NBD clients get
+  /// no reply, as if the server had been killed, and are resent to the next one.
   void failWaitingWrites() {
+    nbd.prepareForRestart();
     volumes.failWaitingWrites();
   }
 
@@ -404,7 +408,7 @@ public final class ServedPool implements Closeable {
   @Override
   public void close() throws IOException {
     closing = true;
-
+    failWaitingWrites();
     try (volumes;
         reclaimer) {
       nbd.closeForRestart();

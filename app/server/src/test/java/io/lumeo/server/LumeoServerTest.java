@@ -33,6 +33,7 @@ import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolume;
 import io.lumeo.thin.volume.ThinVolumeManager;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.Arena;
@@ -835,7 +836,7 @@ class LumeoServerTest extends LumeoServerTestBase {
           .failsWithin(TestTimeouts.HANG)
           .withThrowableThat()
           .havingRootCause()
-          .isInstanceOf(StorageException.OutOfSpace.class);
+          .isInstanceOf(EOFException.class); // no reply, so that a client can resend it
     } finally {
       server.close();
     }

@@ -28,10 +28,7 @@ final class GroupCommitBatch {
   void awaitMembers(int members, Duration limit, PoolClock clock) {
     targetSize = members;
     if (size.get() < members && limit.isPositive()) {
-      var timeout = clock.schedule(limit, () -> filled.complete(false));
-      if (filled.join()) {
-        timeout.cancel();
-      }
+      clock.await(filled, limit);
     }
   }
 

@@ -2,6 +2,7 @@ package io.lumeo.thin;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.concurrent.CompletableFuture;
 
 /// A pool's clock and timer. Tests supply a simulated one to avoid waiting for timeouts.
 public interface PoolClock {
@@ -13,13 +14,22 @@ public interface PoolClock {
   /// Canceling does not stop an action that has started.
   ScheduledTask schedule(Duration delay, Runnable action);
 
+  /// Blocks until `signal` is complete, for at most `limit`. It may return early, and may complete
+  /// `signal` itself.
+  default void await(CompletableFuture<Boolean> signal, Duration limit) {
+    var timeout = schedule(limit, () -> signal.complete(false));
+    if (signal.join()) {
+      timeout.cancel();
+    }
+  }
+
   /// A handle to a scheduled action.
   interface ScheduledTask {
     /// Cancels the action unless it has started.
     void cancel();
   }
 
-  /// Returns the system clock, which runs actions on virtual threads.
+  /// Returns the system clock, which runs actions on platform threads of its own.
   static PoolClock system() {
     return SystemPoolClock.INSTANCE;
   }

@@ -1,8 +1,10 @@
 package io.lumeo.thin;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class SystemPoolClockTest {
@@ -12,5 +14,12 @@ class SystemPoolClockTest {
     assertThatCode(() ->
             PoolClock.system().schedule(Duration.ofSeconds(Long.MAX_VALUE), () -> {}).cancel())
         .doesNotThrowAnyException();
+  }
+
+  @Test
+  void actionsNeedNoCarrierOfVirtualThreads() {
+    var thread = new CompletableFuture<Thread>();
+    PoolClock.system().schedule(Duration.ZERO, () -> thread.complete(Thread.currentThread()));
+    assertThat(thread.join().isVirtual()).isFalse();
   }
 }

@@ -10,6 +10,8 @@ import io.lumeo.nbd.protocol.NbdCommand;
 import io.lumeo.nbd.protocol.NbdError;
 import io.lumeo.nbd.server.NbdServer;
 import io.lumeo.nbd.server.NbdServerFixture;
+import io.lumeo.testing.CrashingDisk;
+import io.lumeo.testing.DiskFault;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
@@ -18,6 +20,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -59,6 +62,28 @@ class ShutdownTest {
       assertThat(client.simpleReply()).isEqualTo(new SimpleReply(0, 1));
       client.assertDisconnected();
       closing.join();
+    }
+  }
+
+  @Test
+  void restartLeavesAWriteWithoutSpaceForTheClientToResend() throws IOException {
+    var full = new CrashingDisk(NbdServerFixture.SIZE);
+    var refused = new Semaphore(0);
+    full.inject((operation, _, _) -> {
+      if (operation == DiskFault.Operation.WRITE) {
+        refused.release();
+        throw new StorageException.OutOfSpace("the wait was ended");
+      }
+    });
+    var server = NbdServerFixture.of(full);
+    try (var client = server.simple()) {
+      server.server.prepareForRestart();
+      client.write(0, 1, 0, new byte[512]);
+      refused.acquireUninterruptibly();
+      client.request(NbdCommand.FLUSH, 0, 2, 0, 0);
+      assertThat(client.simpleReply()).isEqualTo(new SimpleReply(0, 2));
+      server.server.closeForRestart();
+      client.assertDisconnected();
     }
   }
 

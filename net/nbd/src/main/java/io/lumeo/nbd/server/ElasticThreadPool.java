@@ -1,15 +1,15 @@
 package io.lumeo.nbd.server;
 
 import io.lumeo.block.linux.LinuxSyscalls;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /// A thread pool that starts threads on demand and stops idle ones.
 ///
-/// It uses platform threads first, because a disk read would pin one of the few carriers of virtual
-/// threads. Beyond that limit it uses unbounded virtual threads, so requests that wait a long time
-/// (for space, for example) never prevent others from starting.
+/// It has only platform threads. Virtual threads share their carriers with the rest of the process,
+/// which may block them all.
 public class ElasticThreadPool implements AutoCloseable {
   private static final long IDLE_SECONDS = 10;
 
@@ -25,26 +25,19 @@ public class ElasticThreadPool implements AutoCloseable {
             IDLE_SECONDS,
             TimeUnit.SECONDS,
             new SynchronousQueue<>(),
-            work -> threads.newThread(() -> runAsIoFlusher(work)),
-            (work, _) -> startVirtual(work));
+            work -> threads.newThread(() -> runAsIoFlusher(work)));
   }
 
+  /// @throws RejectedExecutionException if all threads are busy, or the pool is closed
+  /// @throws OutOfMemoryError if no thread can be started
   void execute(Runnable work) {
-    try {
-      platform.execute(work);
-    } catch (OutOfMemoryError _) {
-      startVirtual(work); // no memory for a native stack; a virtual thread needs none
-    }
+    platform.execute(work);
   }
 
-  /// Lets running tasks finish and stops idle threads. Later tasks run on virtual threads.
+  /// Lets running tasks finish and stops idle threads.
   @Override
   public void close() {
     platform.shutdown();
-  }
-
-  private static void startVirtual(Runnable work) {
-    Thread.ofVirtual().name("nbd-more").start(work);
   }
 
   /// The kernel needs these threads to free the dirty pages of mounted volumes. An unprivileged

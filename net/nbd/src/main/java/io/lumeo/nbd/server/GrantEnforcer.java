@@ -27,7 +27,7 @@ final class GrantEnforcer implements AutoCloseable {
 
   void start() {
     if (started.compareAndSet(false, true)) {
-      Thread.ofVirtual().name("nbd-grants").start(this::run);
+      Thread.ofPlatform().daemon().name("nbd-grants").start(this::run);
     }
   }
 

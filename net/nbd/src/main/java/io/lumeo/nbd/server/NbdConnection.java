@@ -95,6 +95,9 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
   ///
   /// @param silently whether to drop them without a reply
   void rejectNewRequests(boolean silently) {
+    if (silently && processor == null) {
+      closeChannel(); // a client may take a refusal in the handshake as final
+    }
     dropRequests = silently;
     draining = true;
     var serving = processor;
@@ -147,6 +150,7 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
               exports.trimZeroes(),
               resources,
               counters,
+              server::isRestarting,
               () -> end(session, counters));
     } catch (RuntimeException | Error e) {
       // Most likely out of buffer memory: drop this client and release its export.

@@ -18,8 +18,10 @@ import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Runs the transmission phase of one connection: reads requests, executes them on the device and
@@ -77,6 +79,7 @@ final class NbdRequestProcessor {
   private final NbdRequestValidator validator;
   private final NbdServerContext resources;
   private final NbdExportCounters counters;
+  private final BooleanSupplier isRestarting;
   private final Runnable onEnd;
   private final int streamBytes;
   private final NbdRequestReader requests;
@@ -121,6 +124,7 @@ final class NbdRequestProcessor {
       boolean trimZeroes,
       NbdServerContext resources,
       NbdExportCounters counters,
+      BooleanSupplier isRestarting,
       Runnable onEnd) {
     this.session = session;
     this.trimZeroes = trimZeroes;
@@ -130,6 +134,7 @@ final class NbdRequestProcessor {
     this.validator = new NbdRequestValidator(session, resources.limits().payloadBytes());
     this.resources = resources;
     this.counters = counters;
+    this.isRestarting = isRestarting;
     this.onEnd = onEnd;
     this.streamBytes = resources.acquireStreamBudget();
     try {
@@ -219,7 +224,7 @@ final class NbdRequestProcessor {
         releasePayload(next);
         throw e;
       }
-    } catch (OutOfMemoryError _) {
+    } catch (OutOfMemoryError | RejectedExecutionException _) {
       handoffPending.set(false); // the watchdog's next check retries
     } catch (RuntimeException | Error e) {
       handoffPending.set(false);
@@ -796,28 +801,30 @@ final class NbdRequestProcessor {
     return acquired;
   }
 
-  /// Runs an operation on a worker.
+  /// Runs an operation on a worker. If none is available, the reader runs it instead of waiting for
+  /// one, because the requests of other connections may hold them all indefinitely.
   ///
-  /// @param cleanup releases the request's resources, whether or not it ran
+  /// @param cleanup releases the request's resources
   private void runOnWorker(
       NbdCommand command,
       long cookie,
       long lengthBytes,
       Runnable cleanup,
       DeviceOperation operation) {
+    Runnable work =
+        () -> {
+          try {
+            perform(command, cookie, lengthBytes, operation);
+          } finally {
+            cleanup.run();
+          }
+        };
     try {
-      resources
-          .workers()
-          .execute(() -> {
-            try {
-              perform(command, cookie, lengthBytes, operation);
-            } finally {
-              cleanup.run();
-            }
-          });
-    } catch (OutOfMemoryError e) {
-      cleanup.run(); // no worker could be started
-      fail(command, cookie, e);
+      resources.workers().execute(work);
+    } catch (OutOfMemoryError | RejectedExecutionException _) {
+      replies.endBatch();
+      work.run();
+      replies.beginBatch();
     }
   }
 
@@ -855,6 +862,9 @@ final class NbdRequestProcessor {
 
   /// Replies with an error. A device exception fails only this request, not the connection.
   private void fail(NbdCommand command, long cookie, Throwable failure) {
+    if (failure instanceof StorageException.OutOfSpace && isRestarting.getAsBoolean()) {
+      return; // the stop has ended its wait, so the client must resend it to the next server
+    }
     counters.recordFailure(command);
     if (failure instanceof IOException known) {
       var message = known.getMessage();

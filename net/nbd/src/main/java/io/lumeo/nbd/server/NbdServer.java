@@ -61,6 +61,7 @@ public final class NbdServer implements Closeable {
   private final LongAdder failedHandshakes = new LongAdder();
   private final LongAdder stalled = new LongAdder();
   private final GrantEnforcer grantEnforcer;
+  private volatile boolean isRestarting;
   private boolean closed; // guarded by connections
 
   private NbdServer(NbdExportProvider exports, NbdServerContext resources, Duration writerGrace) {
@@ -269,7 +270,19 @@ public final class NbdServer implements Closeable {
   /// Like [#close], for a restart: new requests get no reply, so a reconnecting client resends
   /// them. QEMU would pass ESHUTDOWN to its guest as an I/O error.
   public void closeForRestart() {
+    prepareForRestart();
     stop(true);
+  }
+
+  /// Stops replying to requests that fail for lack of space, so that the devices can end their
+  /// waits. A reconnecting client resends them after [#closeForRestart]. All others are still
+  /// served.
+  public void prepareForRestart() {
+    isRestarting = true;
+  }
+
+  boolean isRestarting() {
+    return isRestarting;
   }
 
   private void stop(boolean dropRequests) {
@@ -284,7 +297,7 @@ public final class NbdServer implements Closeable {
     connections.forEach(connection -> connection.rejectNewRequests(dropRequests));
     var timeout = resources.limits().shutdown();
     for (var connection : connections) {
-      Thread.ofVirtual().start(() -> connection.drain(timeout));
+      Thread.ofPlatform().daemon().name("nbd-drain").start(() -> connection.drain(timeout));
     }
     if (!awaitNoConnections(timeout)) {
       LOG.log(Level.WARNING, "Forcibly closing {0} connections", connections.size());

@@ -36,7 +36,7 @@ public record NbdServerContext(
 
   public static final int SMALL_STREAM_BYTES = 64 << 10;
   public static final long LARGE_STREAMS_BYTES = 64L << 20;
-  private static final int WORKERS = 64;
+  private static final int WORKERS = 512;
   private static final Duration MAX_IDLE_INTERVAL = Duration.ofSeconds(1);
 
   /// Returns an unbounded pool of reader threads.

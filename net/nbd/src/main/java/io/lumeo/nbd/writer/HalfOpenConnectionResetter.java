@@ -42,7 +42,8 @@ final class HalfOpenConnectionResetter {
     if (endpoints == null || !running.add(List.of(host, endpoints))) {
       return;
     }
-    Thread.ofVirtual()
+    Thread.ofPlatform()
+        .daemon()
         .name("nbd-reset")
         .start(() -> {
           try {

@@ -43,7 +43,8 @@ public final class HolderRegistry implements AutoCloseable {
 
   /// Calls [#sweep] four times a second, until it is closed.
   public void start() {
-    Thread.ofVirtual()
+    Thread.ofPlatform()
+        .daemon()
         .name("nbd-holders")
         .start(() -> {
           try {

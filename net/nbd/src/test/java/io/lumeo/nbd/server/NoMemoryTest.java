@@ -45,7 +45,7 @@ class NoMemoryTest {
     }
   }
 
-  /// Threads that can run out, virtual ones too.
+  /// Threads that can run out.
   private static final class ScarceThreads extends ElasticThreadPool {
     final AtomicInteger refusals = new AtomicInteger();
     volatile boolean isOut;
