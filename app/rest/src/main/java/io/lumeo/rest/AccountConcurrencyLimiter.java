@@ -28,7 +28,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// A request holds one of its account's slots while a [worker][RestWorkerPool] computes the
 /// response and until the client has read it, which bounds both CPU and memory use. Further
 /// requests wait. At the route's deadline a request gets an error and is canceled, unless it is a
-/// [change that has started][PendingChangeResponse]. Thread-safe.
+/// [change that has started][PendingChangeResponse].
+///
+/// A worker that cannot be canceled, for example on a mount that hangs, then counts only against
+/// its route, so the account can still use the rest of the API. Thread-safe.
 final class AccountConcurrencyLimiter {
   /// More than the six connections of a browser.
   static final int MAX_READS = 8;
@@ -51,8 +54,9 @@ final class AccountConcurrencyLimiter {
     CHANGE
   }
 
+  /// @param route a route's template; empty for the slots that all routes share
   private record SlotKey(
-      CallerIdentity.AuthMethod via, String account, RequestClass requestClass) {}
+      CallerIdentity.AuthMethod via, String account, RequestClass requestClass, String route) {}
 
   /// Runs a read-only call on a worker.
   ///
@@ -67,8 +71,7 @@ final class AccountConcurrencyLimiter {
         RestWorkerPool.start(
             () -> EntityTag.respondWithTag(route, call.withProgress(progress)), release);
     try {
-      return task.get(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS)
-          .mapSource(AccountConcurrencyLimiter::onWorker);
+      return task.get(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
     } catch (ExecutionException e) {
       throw RestWorkerPool.unwrap(e);
     } catch (InterruptedException _) {
@@ -82,15 +85,6 @@ final class AccountConcurrencyLimiter {
       progress.cancel();
       task.cancel(true);
     }
-  }
-
-  /// A streamed body is computed while it is sent, so that needs a worker too.
-  private static ApiResponse.BodyWriter onWorker(ApiResponse.BodyWriter source) {
-    return out ->
-        RestWorkerPool.call(() -> {
-          source.writeTo(out);
-          return out;
-        });
   }
 
   /// Runs a change on a worker and waits for its response.
@@ -132,41 +126,50 @@ final class AccountConcurrencyLimiter {
     }
   }
 
-  /// Acquires a slot. It is released when the exchange is closed and the worker has run the
-  /// returned callback.
+  /// Acquires a slot of the account until the exchange is closed, and one of the route until the
+  /// worker has also run the returned callback.
   private Runnable acquireSlot(
       ApiRoute route, CallerIdentity caller, RequestClass requestClass, HttpServerExchange exchange)
       throws IOException {
-    var key = new SlotKey(caller.via(), caller.name(), requestClass);
+    long endNanos = System.nanoTime() + route.deadline().toNanos();
+    var ofRoute =
+        acquire(new SlotKey(caller.via(), caller.name(), requestClass, route.template()), endNanos);
+    var holders = new AtomicInteger(1);
+    Runnable release =
+        () -> {
+          if (holders.decrementAndGet() == 0) {
+            ofRoute.release();
+          }
+        };
+    exchange.onClose(release);
+    exchange.onClose(
+        acquire(new SlotKey(caller.via(), caller.name(), requestClass, ""), endNanos)::release);
+    holders.incrementAndGet();
+    return release;
+  }
+
+  private Semaphore acquire(SlotKey key, long endNanos) throws IOException {
     int limit =
-        switch (requestClass) {
+        switch (key.requestClass()) {
           case READ -> MAX_READS;
           case COMPUTATION -> MAX_COMPUTATIONS;
           case CHANGE -> MAX_CHANGES;
         };
     var free = slots.computeIfAbsent(key, _ -> new Semaphore(limit, true));
     try {
-      if (!free.tryAcquire(route.deadline().toNanos(), TimeUnit.NANOSECONDS)) {
+      if (!free.tryAcquire(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS)) {
         throw new HttpProblemException(
             ProblemCode.TOO_MANY,
             ("%s already has %d requests of this kind in progress; read their responses,"
                     + " then retry")
-                .formatted(caller.name(), limit),
+                .formatted(key.account(), limit),
             "Retry-After",
             "1");
       }
     } catch (InterruptedException _) {
       throw RestWorkerPool.stopping();
     }
-    var holders = new AtomicInteger(2);
-    Runnable release =
-        () -> {
-          if (holders.decrementAndGet() == 0) {
-            free.release();
-          }
-        };
-    exchange.onClose(release);
-    return release;
+    return free;
   }
 
   /// Cancels abandoned work and keeps it from writing to the response.

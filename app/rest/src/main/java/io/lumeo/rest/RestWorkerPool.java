@@ -10,31 +10,13 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import org.slf4j.MDC;
 
-/// The platform threads that run request handlers.
-///
-/// Connections run on virtual threads, which are never preempted: one computation per CPU would
-/// stall all other requests and the agent. The pool is unbounded, so callers must limit
-/// concurrency. Thread-safe.
+/// The threads that compute responses, so that a request can be answered at its deadline although
+/// its work hangs. The pool is unbounded, so callers must limit concurrency. Thread-safe.
 public final class RestWorkerPool {
   private static final ExecutorService THREADS =
       Executors.newCachedThreadPool(Thread.ofPlatform().daemon().name("rest-worker-", 1).factory());
 
   private RestWorkerPool() {}
-
-  /// Runs `work` on a worker and waits for it. An interrupt is passed on to it.
-  ///
-  /// @throws IOException that `work` threw, or [InterruptedIOException]
-  public static <T> T call(Callable<T> work) throws IOException {
-    var task = start(work, () -> {});
-    try {
-      return task.get();
-    } catch (ExecutionException e) {
-      throw unwrap(e);
-    } catch (InterruptedException _) {
-      task.cancel(true);
-      throw stopping();
-    }
-  }
 
   /// Starts `work`.
   ///

@@ -135,6 +135,23 @@ class HttpLimitsTest {
   }
 
   @Test
+  void readsThatHangBlockOnlyTheirOwnRoute() throws Exception {
+    var end = new Semaphore(0);
+    ApiRoute.RouteHandler hang =
+        _ -> {
+          end.acquireUninterruptibly();
+          return ApiResponse.noContent();
+        };
+    serve(PATIENT, ApiRoute.of("GET", "/api/hang", "", hang).withDeadline(Duration.ofMillis(20)));
+
+    await().until(() -> api.sendAsOwner("GET", "/api/hang", "").statusCode() == 429);
+
+    assertThat(api.sendAsOwner("GET", "/api/v1/systems/local/volumes", "").statusCode())
+        .isEqualTo(200);
+    end.release(AccountConcurrencyLimiter.MAX_READS);
+  }
+
+  @Test
   void aReadIsCanceledAtItsDeadline() throws Exception {
     var stopped = new CountDownLatch(1);
     ApiRoute.RouteHandler endless =

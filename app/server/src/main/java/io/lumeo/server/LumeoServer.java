@@ -65,7 +65,7 @@ public final class LumeoServer implements AutoCloseable {
       pool.ifPresent(served ->
           served.setHolderListener((uuid, description) -> {
             holderChanges.add(Map.entry(uuid, description));
-            Thread.startVirtualThread(this::auditHolderChanges);
+            Thread.ofPlatform().daemon().start(this::auditHolderChanges);
           }));
       management = ManagementServer.start(directory, address, pool, factory, this::move);
       isManagementOpen = true;

@@ -187,10 +187,12 @@ final class UpCommand implements Callable<Integer> {
       agent.warning().ifPresent(console::warn);
       print("managing the systems of " + file.path());
       agent.start();
-      Thread.startVirtualThread(() -> {
-        stop.await();
-        agent.stop();
-      });
+      Thread.ofPlatform()
+          .daemon()
+          .start(() -> {
+            stop.await();
+            agent.stop();
+          });
       agent.awaitTermination();
     }
   }

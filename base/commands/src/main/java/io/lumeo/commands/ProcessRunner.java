@@ -70,7 +70,7 @@ record ProcessRunner(
       builder.redirectInput(new File("/dev/null"));
     }
     try {
-      return ProcessStarter.start(builder);
+      return builder.start();
     } catch (IOException e) {
       throw new HostCommandException.NotStarted(
           "%s could not be started on %s: %s"

@@ -41,7 +41,8 @@ public final class RootHelperServer implements AutoCloseable {
   private final CommandRunner commands;
   private final Set<String> users;
   private final ServerSocketChannel channel;
-  private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+  private final ExecutorService threads =
+      Executors.newThreadPerTaskExecutor(Thread.ofPlatform().daemon().name("helper").factory());
 
   private RootHelperServer(
       Path socket, CommandRunner commands, Set<String> users, ServerSocketChannel channel) {

@@ -27,7 +27,7 @@ final class CertificateReloader implements AutoCloseable {
     this.certificates = certificates;
     this.onReload = onReload;
     this.loadedTimes = certificates.modificationTimes();
-    Thread.ofVirtual().name("certificates").start(this::run);
+    Thread.ofPlatform().daemon().name("certificates").start(this::run);
   }
 
   private void run() {

@@ -29,7 +29,8 @@ import java.util.concurrent.Executors;
 /// Adapts a connection accepted by another listener to Helidon's HTTP/1.1 implementation.
 final class HelidonConnectionAdapter implements ConnectionContext, ListenerContext, DataWriter {
   private static final int READ_BYTES = 16 << 10;
-  private static final ExecutorService THREADS = Executors.newVirtualThreadPerTaskExecutor();
+  private static final ExecutorService THREADS =
+      Executors.newThreadPerTaskExecutor(Thread.ofPlatform().daemon().name("http-task").factory());
 
   private final PlainSocket socket;
   private final InputStream in;

@@ -14,6 +14,7 @@ import io.helidon.webserver.http.ServerRequest;
 import io.helidon.webserver.http.ServerResponse;
 import io.helidon.webserver.http1.Http1ConnectionListener;
 import io.helidon.webserver.http1.Http1LoggingConnectionListener;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.ProblemDescribingException;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -31,7 +32,10 @@ import org.slf4j.MDC;
 /// Converts Helidon's request to a [HttpServerRequest], calls the handler, and sends its
 /// [ApiResponse].
 record HelidonHandlerAdapter(
-    HttpServer.Handler handler, TrustedProxies proxies, HttpConnectionLimiter connections) {
+    HttpServer.Handler handler,
+    TrustedProxies proxies,
+    HttpConnectionLimiter connections,
+    HttpHandlerThreads threads) {
   private static final Logger LOG = System.getLogger(HelidonHandlerAdapter.class.getName());
   private static final int UNDECODABLE = 0xFFFD;
 
@@ -61,7 +65,30 @@ record HelidonHandlerAdapter(
         }
       };
 
+  /// What [#LISTENER] has captured on the connection's thread.
+  private record RawRequest(DataReader reader, String headers) {}
+
   void handle(ServerRequest received, ServerResponse serverResponse) {
+    var raw = new RawRequest(READER.get(), RAW_HEADERS.get());
+    if (!threads.tryRun(() -> respond(handler, received, raw, serverResponse))) {
+      respond(HelidonHandlerAdapter::refuse, received, raw, serverResponse);
+    }
+  }
+
+  private static ApiResponse refuse(HttpServerRequest request) throws HttpProblemException {
+    throw new HttpProblemException(
+        ProblemCode.TOO_MANY,
+        "cannot handle this %s request: too many are in progress; try again later"
+            .formatted(request.method()),
+        "Retry-After",
+        "1");
+  }
+
+  private void respond(
+      HttpServer.Handler responder,
+      ServerRequest received,
+      RawRequest raw,
+      ServerResponse serverResponse) {
     var id = HttpServerRequest.newId();
     var endpoints =
         new HttpConnectionLimiter.Endpoints(
@@ -73,8 +100,8 @@ record HelidonHandlerAdapter(
               .withSecurityHeaders();
       var lines =
           new JsonProgressStream(exchange.body(new ResponseBody(progressHead, serverResponse)));
-      var request = request(id, received, lines, exchange);
-      var response = handler.handleOrError(request);
+      var request = request(id, received, raw, lines, exchange);
+      var response = responder.handleOrError(request);
       boolean keepAlive =
           HeaderValidator.hasUnambiguousFraming(request.fields())
               && request.body().finish()
@@ -110,7 +137,11 @@ record HelidonHandlerAdapter(
   }
 
   private HttpServerRequest request(
-      String id, ServerRequest received, JsonProgressStream lines, HttpServerExchange exchange) {
+      String id,
+      ServerRequest received,
+      RawRequest raw,
+      JsonProgressStream lines,
+      HttpServerExchange exchange) {
     var peer =
         switch (received.remotePeer().address()) {
           case InetSocketAddress remote -> remote.getAddress();
@@ -124,7 +155,7 @@ record HelidonHandlerAdapter(
     for (var header : received.headers()) {
       var name = header.headerName().lowerCase();
       var value = String.join(",", header.allValues());
-      fields.put(name, value.indexOf(UNDECODABLE) < 0 ? value : utf8Value(name));
+      fields.put(name, value.indexOf(UNDECODABLE) < 0 ? value : utf8Value(raw, name));
     }
     var forwarded = received.headers().values(HeaderNames.create(TrustedProxies.FORWARDED_FOR));
     var prologue = received.prologue();
@@ -135,7 +166,7 @@ record HelidonHandlerAdapter(
         prologue.query().rawValue(),
         proxies.clientAddress(peer, forwarded).getHostAddress(),
         fields,
-        new HttpRequestBody(received, READER.get(), exchange),
+        new HttpRequestBody(received, raw.reader(), exchange),
         fields.getOrDefault("accept", "").contains(JsonProgressStream.MEDIA_TYPE)
             ? lines
             : ProgressListener.NONE,
@@ -265,10 +296,9 @@ record HelidonHandlerAdapter(
     return "";
   }
 
-  private static String utf8Value(String name) {
+  private static String utf8Value(RawRequest raw, String name) {
     var prefix = name + ":";
-    return RAW_HEADERS
-        .get()
+    return raw.headers()
         .lines()
         .filter(line -> line.regionMatches(true, 0, prefix, 0, prefix.length()))
         .map(line -> line.substring(prefix.length()).trim())

@@ -28,6 +28,7 @@ import javax.net.ssl.SSLContext;
 import org.apache.hc.client5.http.ClientProtocolException;
 import org.apache.hc.client5.http.HttpHostConnectException;
 import org.apache.hc.client5.http.SystemDefaultDnsResolver;
+import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
 import org.apache.hc.client5.http.config.ConnectionConfig;
 import org.apache.hc.client5.http.config.RequestConfig;
 import org.apache.hc.client5.http.cookie.CookieSpecFactory;
@@ -119,13 +120,13 @@ public record HttpClient(
   /// @throws IllegalArgumentException if a header has control characters
   public Response send(String method, URI uri, Map<String, String> headers, byte[] body)
       throws IOException {
-    var request = new BasicClassicHttpRequest(method, URI.create(uri.toASCIIString()));
+    var request = new HttpUriRequestBase(method, URI.create(uri.toASCIIString()));
     fill(request, headers, body);
     var connected = new AtomicBoolean();
     var client = client(connected);
     // On its own thread, because a name lookup cannot be interrupted.
     var exchange = new FutureTask<>(() -> execute(client, request));
-    Thread.ofVirtual().name("http to " + uri.getHost()).start(exchange);
+    Thread.ofPlatform().daemon().name("http to " + uri.getHost()).start(exchange);
     try {
       return exchange.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
     } catch (TimeoutException _) {
@@ -138,7 +139,10 @@ public record HttpClient(
     } catch (ExecutionException e) {
       throw e.getCause() instanceof IOException failure ? failure : new IOException(e.getCause());
     } finally {
-      exchange.cancel(true); // an interrupt closes the socket of a virtual thread
+      if (exchange.cancel(true)) {
+        // This closes the socket, which an interrupt does not, and then waits for a name lookup.
+        Thread.ofPlatform().daemon().name("http-cancel").start(request::cancel);
+      }
     }
   }
 

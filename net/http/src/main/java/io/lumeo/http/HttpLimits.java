@@ -23,4 +23,10 @@ public record HttpLimits(
   public HttpLimits(int anonymous, int perAddress, int perAccount, Duration transferTimeout) {
     this(anonymous, perAddress, perAccount, transferTimeout, 0);
   }
+
+  /// Returns how many requests are handled at once. Anonymous clients and one account together
+  /// cannot reach it with open connections.
+  int concurrentRequests() {
+    return anonymous + perAccount + perAddress;
+  }
 }

@@ -50,6 +50,7 @@ public final class HttpServer implements AutoCloseable {
   private final Profile profile;
   private final TrustedProxies proxies;
   private final HttpConnectionLimiter connections;
+  private final HttpHandlerThreads threads;
   private final Http1Config protocol;
   private final ListenerConfig accepted;
   private final List<WebServer> listeners = new ArrayList<>();
@@ -64,7 +65,7 @@ public final class HttpServer implements AutoCloseable {
     FILES
   }
 
-  /// Handles requests, each on its connection's thread.
+  /// Handles requests, each on a platform thread.
   @FunctionalInterface
   public interface Handler {
     /// Returns the response to a request.
@@ -92,6 +93,7 @@ public final class HttpServer implements AutoCloseable {
     this.profile = profile;
     this.proxies = new TrustedProxies(proxies);
     this.connections = new HttpConnectionLimiter(limits, proxies);
+    this.threads = new HttpHandlerThreads(limits.concurrentRequests());
     var http = Http1Config.builder().addReceiveListener(HelidonHandlerAdapter.LISTENER);
     if (profile == Profile.FILES) {
       http.maxPrologueLength(MAX_REQUEST_LINE_BYTES)
@@ -195,11 +197,12 @@ public final class HttpServer implements AutoCloseable {
     reloaders.forEach(CertificateReloader::close);
     listeners.forEach(WebServer::stop);
     connections.closeAll();
+    threads.close();
   }
 
   private HttpRouting.Builder routing(Handler handler) {
     return HttpRouting.builder()
-        .any(new HelidonHandlerAdapter(handler, proxies, connections)::handle);
+        .any(new HelidonHandlerAdapter(handler, proxies, connections, threads)::handle);
   }
 
   private <B extends ListenerConfig.BuilderBase<B, ?>> B configure(B listener) {

@@ -363,7 +363,7 @@ public final class Agent implements AutoCloseable {
     /// Starts the loops that have no thread yet.
     void start(String name) {
       for (var loop : loops.subList(threads.size(), loops.size())) {
-        threads.add(Thread.ofVirtual().name("agent " + name).start(loop));
+        threads.add(Thread.ofPlatform().daemon().name("agent " + name).start(loop));
       }
     }
 

@@ -252,7 +252,9 @@ public final class AlertEngine {
     try {
       var tried = new HashSet<Long>();
       for (var due = due(tried); !due.isEmpty(); due = due(tried)) {
-        try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+        try (var threads =
+            Executors.newThreadPerTaskExecutor(
+                Thread.ofPlatform().daemon().name("alert-delivery").factory())) {
           due.forEach(entry -> threads.execute(() -> deliver(entry)));
         }
       }

@@ -193,7 +193,7 @@ public final class AuditLog implements AutoCloseable {
   private static AuditRecord uninterrupted(AppendAction action) throws IOException {
     // Java closes a file when a thread is interrupted in its I/O, so a private thread writes.
     var adding = new FutureTask<>(action::run);
-    Thread.ofVirtual().name("audit").start(adding);
+    Thread.ofPlatform().daemon().name("audit").start(adding);
     var isInterrupted = false;
     try {
       while (true) {

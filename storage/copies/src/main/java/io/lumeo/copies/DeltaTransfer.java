@@ -62,7 +62,7 @@ record DeltaTransfer(
   private void transfer(VolumeRangeChannel from, VolumeRangeChannel to, long before, long total)
       throws StorageSystemException {
 
-    try (var reader = Executors.newSingleThreadExecutor(Thread.ofVirtual().factory())) {
+    try (var reader = Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().factory())) {
       var next = reader.submit(() -> read(from, 0));
       for (long at = 0; at < from.sizeBytes(); ) {
         progress.report("copy", before + at, total);

@@ -157,7 +157,9 @@ record SnapshotCopyVerifier(StorageSystem source, StorageSystem target, Progress
       checkNotCancelled(copy);
       try (var expected = system.open(reference.uuid(), batch, false);
           var actual = target.open(copy.uuid(), batch, false);
-          var reader = Executors.newVirtualThreadPerTaskExecutor()) {
+          var reader =
+              Executors.newThreadPerTaskExecutor(
+                  Thread.ofPlatform().daemon().name("copy-verifier").factory())) {
         var checksum = reader.submit(expected::digest);
         if (!Arrays.equals(actual.digest(), DeltaTransfer.await(checksum))) {
           return false;

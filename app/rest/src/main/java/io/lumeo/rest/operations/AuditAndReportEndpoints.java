@@ -13,7 +13,6 @@ import io.lumeo.http.HttpBodyType;
 import io.lumeo.http.RequestContext;
 import io.lumeo.rest.EndpointGroup;
 import io.lumeo.rest.Paginator;
-import io.lumeo.rest.RestWorkerPool;
 import io.lumeo.service.server.MonitoringService;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -209,7 +208,7 @@ public final class AuditAndReportEndpoints implements EndpointGroup {
   /// One at a time: a report reads the history of everything.
   private synchronized GeneratedReport createReport(Optional<String> name, Duration period)
       throws IOException {
-    return RestWorkerPool.call(() -> monitoring.createReport(name, period));
+    return monitoring.createReport(name, period);
   }
 
   private ApiResponse page(RequestContext call) throws IOException {

@@ -74,7 +74,8 @@ final class DataBackupWriter {
     var id = UUID.randomUUID().toString();
     try (var pending = store.begin(progress);
         var _ = (Closeable) () -> admin.call(new ClusterAdminRequest.HoldBackup(id, false));
-        var timer = Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().factory())) {
+        var timer =
+            Executors.newSingleThreadScheduledExecutor(Thread.ofPlatform().daemon().factory())) {
       long seconds = RENEW_INTERVAL.toSeconds();
       var _ =
           timer.scheduleWithFixedDelay(

@@ -33,7 +33,7 @@ final class UnreachableNodeProber {
                     probe
                         .diagnose(node.name(), node.address())
                         .ifPresent(reason -> reasons.put(node.name(), reason)),
-                Thread::startVirtualThread))
+                Thread.ofPlatform().daemon().name("node-probe")::start))
         .toList()
         .forEach(CompletableFuture::join);
     return new TreeMap<>(reasons);

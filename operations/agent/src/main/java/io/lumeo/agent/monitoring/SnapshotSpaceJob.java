@@ -28,7 +28,8 @@ public final class SnapshotSpaceJob implements PeriodicJob, AutoCloseable {
   private final HostMonitorRegistry monitors;
   private final Supplier<Path> state;
   private final ExecutorService thread =
-      Executors.newSingleThreadExecutor(Thread.ofVirtual().name("snapshot-space").factory());
+      Executors.newSingleThreadExecutor(
+          Thread.ofPlatform().daemon().name("snapshot-space").factory());
   private final Map<String, Instant> begunAt = new HashMap<>();
 
   public SnapshotSpaceJob(HostMonitorRegistry monitors, Supplier<Path> state) {

@@ -27,7 +27,7 @@ public final class HeapTrimmer implements AutoCloseable {
   /// @param interval the check interval
   public static HeapTrimmer start(Duration interval) {
     var trimmer = new HeapTrimmer(Runtime.getRuntime()::totalMemory, System::gc);
-    Thread.ofVirtual().name("heap").start(() -> trimmer.run(interval));
+    Thread.ofPlatform().daemon().name("heap").start(() -> trimmer.run(interval));
     return trimmer;
   }
 

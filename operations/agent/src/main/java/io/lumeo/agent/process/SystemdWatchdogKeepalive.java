@@ -10,7 +10,7 @@ public final class SystemdWatchdogKeepalive implements AutoCloseable {
   private final CountDownLatch closed = new CountDownLatch(1);
 
   SystemdWatchdogKeepalive(SystemdNotifier supervisor, String status) {
-    Thread.ofVirtual().name("standby").start(() -> run(supervisor, status));
+    Thread.ofPlatform().daemon().name("standby").start(() -> run(supervisor, status));
   }
 
   /// Says that the process is ready, and feeds its watchdog until this is closed by any thread.

@@ -325,7 +325,8 @@ public record ClusterFileService(SelectedCluster cluster) {
 
   private void serveUntilStopped(FuseMount mount) throws IOException {
     var watcher =
-        Thread.ofVirtual()
+        Thread.ofPlatform()
+            .daemon()
             .start(() -> {
               stop().await();
               if (stop().isRequested()) {

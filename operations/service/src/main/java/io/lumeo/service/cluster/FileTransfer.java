@@ -44,7 +44,8 @@ final class FileTransfer implements AutoCloseable {
     var worker = Thread.currentThread();
     stop.arm();
     watcher =
-        Thread.ofVirtual()
+        Thread.ofPlatform()
+            .daemon()
             .start(() -> {
               stop.await();
               if (stop.isRequested()) {

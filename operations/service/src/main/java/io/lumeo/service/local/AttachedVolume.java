@@ -36,7 +36,7 @@ final class AttachedVolume implements AutoCloseable {
     this.directory = directory;
     var command = HostCommand.of("nbdfuse", disk(directory), address).withTimeout(MAX_LIFETIME);
     this.nbdfuse = new FutureTask<>(() -> host.run(command));
-    this.thread = Thread.ofVirtual().name("nbdfuse").unstarted(nbdfuse);
+    this.thread = Thread.ofPlatform().daemon().name("nbdfuse").unstarted(nbdfuse);
   }
 
   /// Attaches a volume.

@@ -23,7 +23,8 @@ public record HostPollResult(PollResult result, @Nullable StorageSystemException
 
   /// Polls each host once. The results are in the order of the hosts.
   public static List<HostPollResult> all(List<ManagedHost> hosts, TimeSource time) {
-    try (var threads = Executors.newFixedThreadPool(PARALLELISM, Thread.ofVirtual().factory())) {
+    try (var threads =
+        Executors.newFixedThreadPool(PARALLELISM, Thread.ofPlatform().daemon().factory())) {
       var polls =
           hosts.stream()
               .map(host -> CompletableFuture.supplyAsync(() -> of(host, time), threads))

@@ -32,7 +32,7 @@ final class SnapshotInspectionCanceler implements ProgressMonitor, AutoCloseable
     var stop = requester.stop();
     stop.arm();
     var armed = new SnapshotInspectionCanceler(stop, requester.progress(ProgressActivity.STEPS));
-    Thread.ofVirtual().name("inspection stop").start(armed::awaitSignal);
+    Thread.ofPlatform().daemon().name("inspection stop").start(armed::awaitSignal);
     return armed;
   }
 

@@ -49,7 +49,7 @@ final class RepositoryLock implements AutoCloseable {
 
   /// Renews the lock while the holder waits for a slow source.
   private final ScheduledExecutorService timer =
-      Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().factory());
+      Executors.newSingleThreadScheduledExecutor(Thread.ofPlatform().daemon().factory());
 
   private record Holder(boolean exclusive, String host, String user, int pid, String pidScope) {
     static final Holder UNKNOWN = new Holder(true, "an unknown host", "", 0, "unknown");
