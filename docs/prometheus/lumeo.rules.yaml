@@ -799,6 +799,25 @@ groups:
           summary: "A mounted file system is waiting for its server: {{ $labels.object }} on {{ $labels.host }}"
           description: "Programs that use the file system hang, and continue when the server is reachable again."
           next_steps: "lumeo doctor --system '{{ $labels.host }}' # read-only"
+      - alert: MountUnsupervised
+        expr: "lumeo_problem{code=\"mount-unsupervised\"} >= 1"
+        for: "120s"
+        labels:
+          severity: warning
+          threshold: "1"
+        annotations:
+          summary: "An attached volume is not supervised: {{ $labels.object }} on {{ $labels.host }}"
+          description: "Its I/O continues, but would hang after a restart of its server."
+          next_steps: "lumeo doctor --system '{{ $labels.host }}' # read-only"
+      - alert: SwapOnVolume
+        expr: "lumeo_problem{code=\"swap-on-volume\"} >= 1"
+        labels:
+          severity: critical
+          threshold: "1"
+        annotations:
+          summary: "A volume is used for swap: {{ $labels.object }} on {{ $labels.host }}"
+          description: "The whole machine can hang when memory is short, because the process that serves the volume needs memory to write it."
+          next_steps: "lumeo doctor --system '{{ $labels.host }}' # read-only"
       - alert: PoolDataDamaged
         expr: "lumeo_problem{code=\"pool-data-damaged\"} >= 1"
         labels:
@@ -1381,3 +1400,12 @@ groups:
           summary: "Notifications to channel {{ $labels.channel }} are failing"
           description: "The recipients of this channel receive no alerts."
           next_steps: "lumeo audit list --verb message.deliver # read-only\nThe audit log lists the undelivered messages and their errors.\nTest the channel after fixing it."
+      - alert: ComponentFailed
+        expr: "lumeo_component_failed >= 1"
+        labels:
+          severity: critical
+          threshold: "1"
+        annotations:
+          summary: "A component of the server has failed or is stuck: {{ $labels.component }}"
+          description: "Volumes are still served, but whatever needs this component does not work. The server retries it, and needs no restart once the cause is fixed."
+          next_steps: "Fix the cause. The server retries the component by itself."

@@ -236,10 +236,10 @@ class RemoteAccessTest {
 
     lumeo("volume grant renamed --client log --credentials CLIENTS/log --read-only");
     connect("attach/2:n:ro:two/renamed", credentials("log")).close();
-    assertThat(refused("volume detach renamed --force")).contains("--client");
+    assertThat(refused("volume detach renamed --force --yes")).contains("--client");
     lumeo("volume revoke renamed --client log");
     assertThat(lumeo("volume show renamed")).contains("web1@one").doesNotContain("log@two");
-    lumeo("volume detach renamed --force --client web1");
+    lumeo("volume detach renamed --force --yes --client web1");
     assertThat(lumeo("volume show renamed")).doesNotContain("web1@one");
   }
 

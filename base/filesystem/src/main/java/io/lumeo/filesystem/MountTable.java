@@ -35,7 +35,7 @@ public final class MountTable {
   /// findmnt(8): a type with `no` in front leaves that type out.
   private static final String LOCAL_TYPES =
       "noautofs,nonfs,nonfs4,nocifs,nosmb3,nosmbfs,noceph,noglusterfs,nolustre,noafs,no9p,"
-          + "nofuse,nofuse.sshfs,nofuse.glusterfs,noproc,nosysfs,nocgroup,nocgroup2,nodebugfs,"
+          + "nofuse,nofuse.sshfs,nofuse.lumeo,nofuse.glusterfs,noproc,nosysfs,nocgroup,nocgroup2,nodebugfs,"
           + "notracefs,nodevpts";
 
   /// Lists the mounts with their usage. It leaves out network file systems, because it would hang
@@ -154,6 +154,13 @@ public final class MountTable {
     return mounts.reversed().stream()
         .filter(mount -> mount.target().equals(target) && !mount.type().equals("autofs"))
         .findFirst();
+  }
+
+  /// The mount that has the file at a canonical path.
+  Optional<MountEntry> containing(String path) {
+    return mounts.reversed().stream()
+        .filter(mount -> mount.target().equals("/") || path.startsWith(mount.target() + "/"))
+        .max(Comparator.comparingInt(mount -> mount.target().length()));
   }
 
   /// The mounts of a block device of this host, ordered as in [#of(String, List)].

@@ -8,6 +8,7 @@ import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 
@@ -55,31 +56,48 @@ public record SysfsBlockDevice(Path directory) {
   }
 
   /// The path in `/dev/mapper`, which `mount` records instead of `/dev/dm-N`.
-  Optional<String> mapperPath() throws IOException {
+  ///
+  /// @throws IOException if the device disappears
+  public Optional<String> mapperPath() throws IOException {
     return Files.exists(directory.resolve("dm"))
         ? Optional.of("/dev/mapper/" + attribute("dm/name"))
         : Optional.empty();
   }
 
-  /// Blocks until the device has had requests in flight for this long without completing any. The
-  /// fields are those of the kernel's `Documentation/block/stat.rst`.
+  /// Blocks until the device [is stalled][#isStalledFor].
   ///
   /// @throws IOException if it is removed or the thread is interrupted
   public void awaitStall(Duration duration) throws IOException {
-    var interval = duration.dividedBy(100);
-    var window = new RetryWindow(duration, interval);
-    var before = List.<String>of();
+    while (!isStalledFor(duration)) {
+      var _ = new RetryWindow(duration, duration.dividedBy(100)).awaitNextAttempt();
+    }
+  }
+
+  /// Whether the device keeps requests in flight for this long without completing any. Returns as
+  /// soon as it is idle or completes one. The fields are those of the kernel's
+  /// `Documentation/block/stat.rst`.
+  ///
+  /// @throws IOException if it is removed or the thread is interrupted
+  public boolean isStalledFor(Duration duration) throws IOException {
+    var window = new RetryWindow(duration, duration.dividedBy(100));
+    var completed = new HashSet<List<String>>();
+    boolean isStalled;
     do {
       var stat = attribute("stat").split(" +", -1);
-      var completed = List.of(stat[READS], stat[WRITES], stat[DISCARDS]);
-      if (stat[IN_FLIGHT].equals("0") || !completed.equals(before)) {
-        window = new RetryWindow(duration, interval);
-      }
-      before = completed;
-    } while (window.awaitNextAttempt());
+      completed.add(List.of(stat[READS], stat[WRITES], stat[DISCARDS]));
+      isStalled = !stat[IN_FLIGHT].equals("0") && completed.size() == 1;
+    } while (isStalled && window.awaitNextAttempt());
     if (Thread.currentThread().isInterrupted()) {
       throw new InterruptedIOException("interrupted");
     }
+    return isStalled;
+  }
+
+  /// The file of a loop device.
+  Optional<String> backingFile() throws IOException {
+    return Files.exists(directory.resolve("loop"))
+        ? Optional.of(attribute("loop/backing_file"))
+        : Optional.empty();
   }
 
   /// Whether it is `base`, or reaches it through partitions, device mapper, MD or loop devices.

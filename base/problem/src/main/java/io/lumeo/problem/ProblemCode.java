@@ -85,6 +85,8 @@ public enum ProblemCode {
   TOOL_WARNING(WARNING),
   MOUNT_FAILED(CRITICAL),
   MOUNT_WAITING(WARNING),
+  MOUNT_UNSUPERVISED(WARNING),
+  SWAP_ON_VOLUME(CRITICAL),
   POOL_DATA_DAMAGED(CRITICAL),
   SETTING_INEFFECTIVE(WARNING),
   NBD_CERTIFICATE_EXPIRING(WARNING),
@@ -154,6 +156,9 @@ public enum ProblemCode {
   BACKUP_INSIDE_POOL(Category.DOCTOR, CRITICAL, null),
   BACKUP_DISK_FULL(Category.DOCTOR, WARNING, null),
   BACKUP_NEEDS_OLD_KEY(Category.DOCTOR, WARNING, null),
+
+  // Only the doctor reads the LVM configuration of a host that mounts volumes.
+  LVM_SCANS_VOLUMES(Category.DOCTOR, WARNING, null),
 
   // Cluster status, each with the alert that it raises.
   QUORUM_LOST(CRITICAL, NO_QUORUM),

@@ -136,6 +136,7 @@ public final class BuiltInAlertRules {
       // A failed mount never recovers by itself, so a second check would add nothing.
       case MOUNT_FAILED, POOL_IO_ERRORS, POOL_DATA_DAMAGED ->
           checked(code, critical(1)).minutes(0, 0);
+      case SWAP_ON_VOLUME -> checked(code, critical(1)).minutes(0, 0);
       case POOL_NOT_MONITORED ->
           flag(Metric.THIN_POOL_AUTOEXTEND_MISCONFIGURED, WARNING)
               .remedies(

@@ -116,7 +116,7 @@ record AttachedVolumeGuard(StorageSystem driver, AttachmentAwareStorageSystem.Lo
   private List<AttachmentStatus> deletedBy(Change.SendPoolMessage message)
       throws StorageSystemException {
     for (var status : all()) {
-      if (driver.details(status.attachment().id()).get("id") instanceof Number id
+      if (driver.details(status.attachment().volumeUuid()).get("id") instanceof Number id
           && message.deletes(id.longValue())) {
         return List.of(status);
       }

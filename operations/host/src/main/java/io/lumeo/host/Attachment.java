@@ -1,18 +1,23 @@
 package io.lumeo.host;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.common.BoundedProbes;
 import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.problem.RemedyAction;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /// The record of a volume that is attached to this host, by a command or a plug-in. Its device and
 /// mounts are not recorded, because the kernel knows them.
 ///
-/// @param id the volume's UUID; other unique text if that is unknown
+/// @param id the volume's UUID; other unique text if that is unknown. See also [#idOfCopy]
 /// @param name the volume's stored name, or the name of its export if there are no credentials to
 ///   resolve it
 /// @param snapshot `VOLUME@SNAPSHOT`; null for a volume, or if it is unknown
@@ -28,6 +33,12 @@ public record Attachment(
     Purpose purpose,
     VolumeSource source,
     @OmitIfNull @Nullable Decryption decryption) {
+  /// Precedes the name of the record in the ID of an [#unreadable] attachment.
+  static final String UNREADABLE = "unreadable/";
+
+  private static final String COPY = "#copy-";
+  private static final BoundedProbes DIRECTORY_PROBES = new BoundedProbes(Duration.ofSeconds(3));
+
   /// An attachment that does not decrypt.
   public Attachment(
       String id,
@@ -70,6 +81,36 @@ public record Attachment(
         real == null ? null : Files.getOwner(real).getName(),
         purpose,
         source);
+  }
+
+  /// Stands in for a record that cannot be read. Its devices can be found and removed, but not
+  /// reconnected.
+  static Attachment unreadable(String recordName, Path file) {
+    return new Attachment(
+        UNREADABLE + recordName,
+        file.toString(),
+        null,
+        null,
+        null,
+        Purpose.MOUNT,
+        new VolumeSource("", false));
+  }
+
+  boolean isUnreadable() {
+    return id.startsWith(UNREADABLE);
+  }
+
+  /// The ID of a volume whose UUID is taken by an attachment from a copy of its pool. It is no
+  /// field of its own, because a running 0.3.0 would reject that.
+  static String idOfCopy(String uuid, Path directory) {
+    return uuid
+        + COPY
+        + UUID.nameUUIDFromBytes(directory.toString().getBytes(StandardCharsets.UTF_8));
+  }
+
+  /// The UUID of its volume, which the copies of a pool share.
+  public String volumeUuid() {
+    return id.split(COPY, 2)[0];
   }
 
   /// The name for messages: `VOLUME@SNAPSHOT` instead of an alias.
@@ -131,10 +172,28 @@ public record Attachment(
     return "root".equals(owner) ? null : owner;
   }
 
-  /// Whether it was attached from this directory.
+  /// Whether it was attached from this directory. Does not hang if its own directory does.
   public boolean isFrom(Path other) {
+    var own = directory;
+    return own != null
+        && (own.equals(other.toAbsolutePath().toString())
+            || DIRECTORY_PROBES
+                .ask(List.of(own, other), () -> isSameFile(Path.of(own), other))
+                .orElse(false));
+  }
+
+  /// Whether a volume with its UUID in this pool is its own. If its directory is gone, the pool has
+  /// been moved rather than copied.
+  boolean belongsTo(Path pool) {
+    var own = directory;
+    return own == null
+        || isFrom(pool)
+        || DIRECTORY_PROBES.ask(own, () -> Files.notExists(Path.of(own))).orElse(false);
+  }
+
+  private static boolean isSameFile(Path one, Path other) {
     try {
-      return directory != null && Files.isSameFile(Path.of(directory), other);
+      return Files.isSameFile(one, other);
     } catch (IOException _) {
       return false; // the caller cannot reach one of them
     }

@@ -2,6 +2,8 @@ package io.lumeo.host;
 
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
@@ -18,8 +20,8 @@ import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
@@ -80,8 +82,29 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
   public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
       throws StorageSystemException {
     var result = system.diagnose(advisors);
-    return new HealthCheckResult(
-        withAttachments(result.inventory()), result.problems(), result.exemptions());
+    var inventory = withAttachments(result.inventory());
+    var uuids = inventory.volumes().stream().map(Volume::uuid).collect(Collectors.toSet());
+    var problems = new ArrayList<>(result.problems());
+    try {
+      new AttachmentHealthCheck(attachments)
+          .problems(it -> uuids.contains(it.volumeUuid()) && isOfThisSystem(it)).stream()
+              .filter(problem -> !isShownBy(inventory, problem))
+              .forEach(problems::add);
+    } catch (IOException e) {
+      throw IoExceptionMapper.map("check the attached volumes", e);
+    }
+    return new HealthCheckResult(inventory, problems, result.exemptions());
+  }
+
+  /// The checks of an inventory report the states of its mounts.
+  private static boolean isShownBy(Inventory inventory, Problem problem) {
+    return (problem.code() == ProblemCode.MOUNT_WAITING
+            || problem.code() == ProblemCode.MOUNT_FAILED)
+        && inventory
+            .volume(problem.subjectId())
+            .map(Volume::fileSystem)
+            .map(FileSystemInfo::problem)
+            .isPresent();
   }
 
   @Override
@@ -102,10 +125,10 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
 
     try {
       for (var status :
-          attached(it -> uncounted.contains(it.id()) && !it.source().isDevice()).values()) {
+          attached(it -> uncounted.contains(it.volumeUuid()) && !it.source().isDevice()).values()) {
         KernelIoCounterReader.SYSTEM
             .read(status.device())
-            .ifPresent(io -> counters.put(status.attachment().id(), io));
+            .ifPresent(io -> counters.put(status.attachment().volumeUuid(), io));
       }
     } catch (IOException e) {
       throw IoExceptionMapper.map("read the I/O counters of attached volumes", e);
@@ -115,7 +138,7 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
 
   private Inventory withAttachments(Inventory inventory) throws StorageSystemException {
     var uuids = inventory.volumes().stream().map(Volume::uuid).collect(Collectors.toSet());
-    var attached = attached(it -> uuids.contains(it.id()));
+    var attached = attached(it -> uuids.contains(it.volumeUuid()));
     var open = new HashMap<String, Volume>();
     for (var volume : inventory.volumes()) {
       var address = volume.attributes().address();
@@ -128,15 +151,20 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
       }
     }
     openVolumes = open;
+    var serverProblems = new HashMap<Path, Optional<String>>();
     return attached.isEmpty()
         ? inventory
         : inventory.withVolumes(
             inventory.volumes().stream()
-                .map(volume -> withAttachment(volume, attached.get(volume.uuid())))
+                .map(volume -> withAttachment(volume, attached.get(volume.uuid()), serverProblems))
                 .toList());
   }
 
-  private static Volume withAttachment(Volume volume, @Nullable AttachmentStatus status) {
+  /// @param serverProblems by socket, so that each server is asked once
+  private static Volume withAttachment(
+      Volume volume,
+      @Nullable AttachmentStatus status,
+      Map<Path, Optional<String>> serverProblems) {
     if (status == null) {
       return volume;
     }
@@ -148,10 +176,14 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
     if (uuid != null) {
       fileSystem = fileSystem.withUuid(uuid);
     }
+    // A volume with a holder counts as open even without its server, but then has no address.
+    boolean isServed = volume.open() && volume.attributes().address() != null;
+    var source = status.attachment().source();
     var waiting =
-        volume.open() || fileSystem.problem() != null
+        isServed || fileSystem.problem() != null || !source.isSocketAccessible()
             ? Optional.<String>empty()
-            : status.attachment().source().serverProblem();
+            : serverProblems.computeIfAbsent(
+                source.socket().orElseThrow(), _ -> source.serverProblem());
     if (waiting.isPresent()) {
       fileSystem = fileSystem.withState(FileSystemInfo.MountState.WAITING, waiting.get());
     }
@@ -244,7 +276,7 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
   /// A logical volume is a device of the kernel, so LVM protects, freezes and grows it itself.
   private Collection<AttachmentStatus> proxied(Predicate<String> uuids)
       throws StorageSystemException {
-    return attached(it -> uuids.test(it.id()) && !it.isOwnDevice()).values();
+    return attached(it -> uuids.test(it.volumeUuid()) && !it.isOwnDevice()).values();
   }
 
   private Map<String, AttachmentStatus> attached(Predicate<Attachment> selected)
@@ -253,18 +285,14 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
       var byId = new TreeMap<String, AttachmentStatus>();
       attachments
           .list(selected.and(this::isOfThisSystem))
-          .forEach(status -> byId.put(status.attachment().id(), status));
+          .forEach(status -> byId.put(status.attachment().volumeUuid(), status));
       return byId;
     } catch (IOException e) {
       throw IoExceptionMapper.map("determine which volumes are mounted", e);
     }
   }
 
-  /// If the directory of an attachment is gone, its pool has been moved rather than copied.
   private boolean isOfThisSystem(Attachment attachment) {
-    return poolDirectory.isEmpty()
-        || attachment.directory() == null
-        || attachment.isFrom(poolDirectory.get())
-        || Files.notExists(Path.of(attachment.directory()));
+    return poolDirectory.map(attachment::belongsTo).orElse(true);
   }
 }

@@ -1,6 +1,7 @@
 package io.lumeo.host;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.common.BoundedProbes;
 import io.lumeo.host.AttachmentHelperProtocol.Operation;
 import io.lumeo.host.AttachmentHelperProtocol.Reply;
 import io.lumeo.host.AttachmentHelperProtocol.Request;
@@ -11,6 +12,7 @@ import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +26,7 @@ import java.util.stream.Collectors;
 /// @param directory has the sockets of the daemons; there is usually one
 record AttachmentHelperClient(Path directory, AttachmentController unprivileged)
     implements AttachmentController {
+  private static final BoundedProbes DAEMON_PROBES = new BoundedProbes(Duration.ofSeconds(10));
 
   @Override
   public List<AttachmentStatus> list(Predicate<Attachment> selected) throws IOException {
@@ -81,7 +84,12 @@ record AttachmentHelperClient(Path directory, AttachmentController unprivileged)
     }
   }
 
+  /// A daemon that hangs grants nothing.
   private static Map<String, AttachmentStatus> granted(Path socket) {
+    return DAEMON_PROBES.ask(socket, () -> listAt(socket)).orElse(Map.of());
+  }
+
+  private static Map<String, AttachmentStatus> listAt(Path socket) {
     try (var channel = connect(socket)) {
       return call(channel, new Request(Operation.LIST, "", 0)).attachments().stream()
           .collect(Collectors.toMap(status -> status.attachment().id(), status -> status));

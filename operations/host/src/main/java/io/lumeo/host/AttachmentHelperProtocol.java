@@ -59,6 +59,6 @@ final class AttachmentHelperProtocol {
       throw new IOException(
           "the connection to the root helper broke; see 'systemctl status lumeo-helper'");
     }
-    return JsonRecordMapper.fromTree(Json.read(in.readNBytes(length)), type);
+    return JsonRecordMapper.fromTreeOfAnyRelease(Json.read(in.readNBytes(length)), type);
   }
 }

@@ -53,6 +53,7 @@ final class AttachmentSupervisor implements Closeable {
 
     long ticks;
     volatile long grownToBytes;
+    volatile boolean isDisconnected;
   }
 
   private final DeviceAttacher devices;
@@ -77,9 +78,21 @@ final class AttachmentSupervisor implements Closeable {
     var directories = new HashSet<Optional<String>>();
     states.forEach((attachment, state) -> {
       var device = devices.stack(attachment).top(byBackend).orElse(null);
+      if (attachment.isUnreadable()) {
+        start(
+            attachment,
+            state,
+            LONG_PERIOD_TICKS,
+            "read",
+            () -> devices.requireReadable(attachment));
+      }
       if (device == null) {
         start(attachment, state, 1, "remove", () -> devices.removeIfIncomplete(attachment.id()));
-      } else if (!devices.isAborted(attachment)) {
+      } else if (devices.isAborted(attachment)) {
+        if (!state.isDisconnected) {
+          start(attachment, state, 1, "disconnect", () -> finishAbort(attachment, state));
+        }
+      } else if (!attachment.isUnreadable()) {
         checkAttached(attachment, state, device);
         // Its server may have restarted in another unit.
         if (directories.add(Optional.ofNullable(attachment.directory()))) {
@@ -110,6 +123,12 @@ final class AttachmentSupervisor implements Closeable {
     try (var _ = links) {
       links = null;
     }
+  }
+
+  /// The process that began it may have been killed.
+  private void finishAbort(Attachment attachment, CheckState state) throws IOException {
+    devices.abortIfCurrent(attachment);
+    state.isDisconnected = true;
   }
 
   /// Reconnects the direct attachments that have lost their servers.

@@ -14,6 +14,7 @@ import io.lumeo.filesystem.SysfsBlockDevice;
 import io.lumeo.host.kernel.KernelDevices;
 import io.lumeo.host.kernel.LinuxKernelDevices;
 import io.lumeo.nbd.NbdControlRequest;
+import io.lumeo.problem.RemedyAction;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -22,9 +23,9 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,6 +34,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 
 /// Attaches volumes to this host as block devices. See `docs/design/attachments.md`.
 ///
@@ -59,6 +61,7 @@ public final class DeviceAttacher {
   private static final Logger LOG = System.getLogger(DeviceAttacher.class.getName());
   private static final Duration POLL = Duration.ofMillis(20);
   private static final String RECORD = ".json";
+  private static final Pattern RECORD_NAME = Pattern.compile("[\\w-]{3,}");
 
   /// The suffix of the record of a remote attachment that has ended, until its server knows that.
   private static final String UNRELEASED = ".unreleased";
@@ -97,6 +100,20 @@ public final class DeviceAttacher {
     return new FileSystemTools(TOOLS);
   }
 
+  /// The ID of the present or the next attachment of a pool's volume.
+  ///
+  /// @throws IOException if the records or the pool's directory are inaccessible
+  public String idOf(String uuid, Path pool) throws IOException {
+    var namesakes = records(it -> it.volumeUuid().equals(uuid));
+    var own = namesakes.stream().filter(it -> it.belongsTo(pool)).findFirst();
+    if (own.isPresent()) {
+      return own.get().id();
+    }
+    return namesakes.stream().anyMatch(it -> it.id().equals(uuid))
+        ? Attachment.idOfCopy(uuid, pool.toRealPath())
+        : uuid;
+  }
+
   /// Attaches a volume, unless it is attached, and returns its device. A failure leaves nothing
   /// behind.
   ///
@@ -105,6 +122,14 @@ public final class DeviceAttacher {
     var directory = directory(wanted.id());
     try (var _ = lock(directory)) {
       var device = deviceOf(directory);
+      if (device.isPresent() && record(directory).isUnreadable()) {
+        throw new StorageException.Busy(
+            "'%s' is attached as %s, but its record %s is unreadable"
+                .formatted(wanted.displayName(), device.get(), recordFile(directory)),
+            RemedyAction.DETACH_VOLUME
+                .of(device.get())
+                .withInstruction("release it first with '{command}'"));
+      }
       if (device.isPresent() && stack(record(directory)).resume()) {
         var attached = record(directory).source();
         if (isDetached(record(directory))) {
@@ -159,15 +184,16 @@ public final class DeviceAttacher {
     return attached;
   }
 
-  /// The selected attachments, including those whose device is gone.
+  /// The selected attachments, including those whose device is gone or whose record is unreadable.
   List<Attachment> records(Predicate<Attachment> selected) throws IOException {
-    return readAll(RECORD, Attachment.class).stream().filter(selected).toList();
+    return files(RECORD).stream().flatMap(file -> read(file).stream()).filter(selected).toList();
   }
 
   /// The attachments that have ended in the caller's namespaces, and still need [#releaseAtServer].
   List<Attachment> unreleased() throws IOException {
     var own = services.namespace();
-    return readAll(UNRELEASED, PendingRelease.class).stream()
+    return files(UNRELEASED).stream()
+        .flatMap(file -> readOrDiscard(file).stream())
         .filter(it -> it.namespace.equals(own))
         .map(PendingRelease::attachment)
         .toList();
@@ -184,14 +210,37 @@ public final class DeviceAttacher {
     }
   }
 
-  private <T> List<T> readAll(String suffix, Class<T> type) throws IOException {
-    var records = new ArrayList<T>();
-    for (var file : Files.isDirectory(root) ? children(root) : List.<Path>of()) {
-      if (file.toString().endsWith(suffix)) {
-        read(file, type).ifPresent(records::add);
+  private List<Path> files(String suffix) throws IOException {
+    return (Files.isDirectory(root) ? children(root) : List.<Path>of())
+        .stream()
+            .filter(file ->
+                file.toString().endsWith(suffix) && RECORD_NAME.matcher(recordName(file)).matches())
+            .toList();
+  }
+
+  private static String recordName(Path file) {
+    var name = String.valueOf(file.getFileName());
+    return name.substring(0, name.lastIndexOf('.'));
+  }
+
+  private static Optional<PendingRelease> readOrDiscard(Path file) {
+    try {
+      return read(file, PendingRelease.class);
+    } catch (IOException e) {
+      if (file.toFile().delete()) {
+        LOG.log(
+            Level.ERROR,
+            "discarded the unreadable {0}: {1}; a server may still list a volume as attached here",
+            file,
+            e.getMessage());
       }
+      return Optional.empty();
     }
-    return records;
+  }
+
+  /// Fails with the reason if an attachment's record is unreadable.
+  void requireReadable(Attachment attachment) throws IOException {
+    var _ = read(recordFile(directory(attachment.id())), Attachment.class);
   }
 
   /// The device of an attachment. Needs no privileges.
@@ -456,13 +505,12 @@ public final class DeviceAttacher {
   }
 
   /// Fails all pending and future I/O of an attachment, so that it can be unmounted without its
-  /// server. Cached writes are lost.
+  /// server. Cached writes are lost. Takes no lock, because the holder of one may be waiting for
+  /// that I/O.
   void abort(String id) throws IOException {
-    try (var _ = lock(directory(id))) {
-      var attachment = read(recordFile(directory(id)));
-      if (attachment.isPresent()) {
-        stack(attachment.get()).abort();
-      }
+    var attachment = read(recordFile(directory(id)));
+    if (attachment.isPresent()) {
+      stack(attachment.get()).abort();
     }
   }
 
@@ -573,7 +621,14 @@ public final class DeviceAttacher {
 
   /// The name is hashed, because it may come from a client and a socket's path is limited.
   Path directory(String name) {
-    return root.resolve(UUID.nameUUIDFromBytes(name.getBytes(UTF_8)).toString());
+    var recordName =
+        name.startsWith(Attachment.UNREADABLE)
+            ? name.substring(Attachment.UNREADABLE.length())
+            : "";
+    return root.resolve(
+        RECORD_NAME.matcher(recordName).matches()
+            ? recordName
+            : UUID.nameUUIDFromBytes(name.getBytes(UTF_8)).toString());
   }
 
   VolumeProxy proxy(Path directory) {
@@ -589,14 +644,23 @@ public final class DeviceAttacher {
         .orElseThrow(() -> new NoSuchFileException(directory.toString()));
   }
 
-  private static Optional<Attachment> read(Path file) throws IOException {
-    return read(file, Attachment.class);
+  private static Optional<Attachment> read(Path file) {
+    try {
+      return read(file, Attachment.class);
+    } catch (IOException _) {
+      // The daemon and the doctor report the reason.
+      return Optional.of(Attachment.unreadable(recordName(file), file));
+    }
   }
 
   private static <T> Optional<T> read(Path file, Class<T> type) throws IOException {
     try {
-      // An attachment outlives an upgrade, so its record may lack optional fields.
-      return Optional.of(JsonRecordMapper.fromTree(Json.read(Files.readAllBytes(file)), type));
+      if (!Files.readAttributes(file, BasicFileAttributes.class).isRegularFile()) {
+        throw new StorageException.Damaged("it is not a regular file");
+      }
+      // An attachment outlives an upgrade, and so does the daemon.
+      return Optional.of(
+          JsonRecordMapper.fromTreeOfAnyRelease(Json.read(Files.readAllBytes(file)), type));
     } catch (NoSuchFileException _) {
       return Optional.empty();
     }

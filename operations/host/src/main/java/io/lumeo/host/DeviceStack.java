@@ -1,6 +1,7 @@
 package io.lumeo.host;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.common.BoundedProbes;
 import io.lumeo.filesystem.FileSystemCommands;
 import io.lumeo.host.kernel.KernelDevices;
 import io.lumeo.nbd.NbdControlRequest;
@@ -8,6 +9,7 @@ import io.lumeo.nbd.client.LocalNbdExport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -17,11 +19,12 @@ import java.util.stream.Stream;
 /// directly, an NBD or loop device as the *transport*, and dm-crypt if that decrypts.
 ///
 /// It keeps no state in memory, and every method can be repeated after a crash. Those that change
-/// it need the attachment's lock, except for [#reconnect].
+/// it need the attachment's lock, except for [#reconnect] and [#abort].
 ///
 /// @param directory the attachment's, which also names its devices in sysfs
 record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
   private static final System.Logger LOG = System.getLogger(DeviceStack.class.getName());
+  private static final BoundedProbes SERVER_CALLS = new BoundedProbes(Duration.ofSeconds(3));
 
   /// A fact that is stored as an empty file, because a running 0.2.0 would reject another field in
   /// the record.
@@ -135,6 +138,8 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
   void removeOnClose(Path top) throws IOException {
     if (has(Flag.DM_CRYPT)) {
       host.kernel.removeOnClose(top, cryptName());
+    } else if (has(Flag.ABORTED) && KernelDevices.isNbd(top)) {
+      disconnect(top);
     } else {
       host.kernel.removeOnClose(top, transportName());
       set(Flag.RELEASING);
@@ -171,16 +176,14 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
   /// Fails all pending and future I/O.
   void abort() throws IOException {
     var transport = transport();
-    if (transport.isPresent() && has(Flag.DIRECT)) {
+    if (transport.isPresent()) {
       set(Flag.ABORTED); // first, or the daemon would reconnect it
-      closeAtServer();
+    }
+    if (transport.isPresent() && has(Flag.DIRECT) && attachment.source().hasHolder()) {
+      var _ = SERVER_CALLS.ask(attachment, this::closeAtServer);
     }
     if (transport.filter(KernelDevices::isNbd).isPresent()) {
       disconnect(transport.get());
-      set(Flag.RELEASING);
-    }
-    if (transport.isPresent()) {
-      set(Flag.ABORTED);
     }
     proxy().kill();
   }
@@ -193,7 +196,9 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
 
   /// Whether it survives its proxy. A FUSE file does not.
   boolean canResume() throws IOException {
-    return !has(Flag.ABORTED) && transport().filter(KernelDevices::isNbd).isPresent();
+    return !has(Flag.ABORTED)
+        && !attachment.isUnreadable()
+        && transport().filter(KernelDevices::isNbd).isPresent();
   }
 
   /// Restarts a dead proxy. Returns false if the device is lost.
@@ -212,7 +217,7 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
   /// Takes no lock, because the holder of one may be waiting for I/O.
   void reconnect() throws IOException {
     var transport = has(Flag.DIRECT) ? transport().orElse(null) : null;
-    if (transport != null && !has(Flag.ABORTED)) {
+    if (transport != null && !has(Flag.ABORTED) && !attachment.isUnreadable()) {
       host.kernel.reconnect(transport, export(), transportName());
     }
     // An abort may have been interrupted, or overtaken by the new connection.
@@ -242,7 +247,9 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
   /// Removes the transport, or returns false if a program keeps it open.
   private boolean release(Path device) throws IOException {
     try (var _ = host.kernel.pin(device)) {
-      if (transport().isPresent() && !has(Flag.RELEASING)) {
+      if (has(Flag.ABORTED) && KernelDevices.isNbd(device)) {
+        disconnect(device); // the abort may have been interrupted
+      } else if (transport().isPresent() && !has(Flag.RELEASING)) {
         host.kernel.removeOnClose(device, transportName());
       }
     }
@@ -265,23 +272,26 @@ record DeviceStack(DeviceAttacher host, Path directory, Attachment attachment) {
     }
   }
 
-  /// The kernel cannot disconnect while it is sending to a server that does not read.
-  private void closeAtServer() {
+  /// Returns whether the server has closed the connection. [KernelDevices#disconnect] cannot do
+  /// that for it if 0.3.0 has connected, or from another PID namespace.
+  private boolean closeAtServer() {
     try {
       var _ = host.services.request(attachment, NbdControlRequest.Operation.DISCONNECT);
+      return true;
     } catch (IOException e) {
       LOG.log(
           System.Logger.Level.DEBUG,
           "the server of {0} is gone: {1}",
           attachment.displayName(),
           e.getMessage());
+      return false;
     }
   }
 
   private void disconnect(Path device) throws IOException {
     try (var _ = host.kernel.pin(device)) {
       if (transport().isPresent()) {
-        host.kernel.disconnect(device);
+        host.kernel.disconnect(device, transportName());
       }
     }
   }

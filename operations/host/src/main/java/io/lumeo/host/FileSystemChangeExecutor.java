@@ -121,9 +121,10 @@ record FileSystemChangeExecutor(
     progress.report(title, 0, 1);
     try {
       if (plan.change() instanceof Change.Trim) {
-        controller.trim(uuid());
+        controller.trim(status.attachment().id());
       } else {
-        controller.grow(uuid(), volume(driver.basicInventory()).sizeBytes(), true);
+        controller.grow(
+            status.attachment().id(), volume(driver.basicInventory()).sizeBytes(), true);
       }
     } catch (IOException e) {
       throw IoExceptionMapper.map(title, e);
@@ -141,7 +142,7 @@ record FileSystemChangeExecutor(
     }
     boolean grows = growsFileSystem(change);
     try {
-      controller.grow(uuid(), change.sizeBytes(), grows);
+      controller.grow(status.attachment().id(), change.sizeBytes(), grows);
     } catch (IOException e) {
       throw new StorageSystemException.PartiallyApplied(
           "'%s' now has %s, but its device or file system did not grow: %s; resize it to that size again"
@@ -202,7 +203,7 @@ record FileSystemChangeExecutor(
   }
 
   private String uuid() {
-    return status.attachment().id();
+    return status.attachment().volumeUuid();
   }
 
   private static Change volumeOnly(Change.ExtendVolume change) {

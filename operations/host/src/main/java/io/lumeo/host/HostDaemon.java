@@ -2,12 +2,18 @@ package io.lumeo.host;
 
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.DeferredInterrupt;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -28,6 +34,12 @@ public final class HostDaemon {
   private static final System.Logger LOG = System.getLogger(HostDaemon.class.getName());
   private static final int IDLE_TICKS = 10;
 
+  /// After this time another daemon is started beside one that is still starting. The lock admits
+  /// only one of them.
+  static final Duration START_TIMEOUT = Duration.ofMinutes(1);
+
+  static final Duration HEARTBEAT_TIMEOUT = Duration.ofSeconds(15);
+
   /// The passing of time.
   @FunctionalInterface
   public interface StopCondition {
@@ -39,21 +51,57 @@ public final class HostDaemon {
   /// @param helperLock held by the root helper, which has precedence
   /// @param startLock held by a daemon on demand from before its JVM starts, so that an overloaded
   ///   host does not start more and more of them
-  record DaemonFiles(Path lock, Path helperLock, Path startLock, Path socket, Path log) {
+  /// @param heartbeat touched at every successful tick
+  record DaemonFiles(
+      Path lock, Path helperLock, Path startLock, Path heartbeat, Path socket, Path log) {
     static DaemonFiles create(Path directory, String namespace) throws IOException {
       Files.setPosixFilePermissions(
           Files.createDirectories(directory), PosixFilePermissions.fromString("rwxr-xr-x"));
+      return in(directory, namespace);
+    }
+
+    static DaemonFiles in(Path directory, String namespace) {
       return new DaemonFiles(
           directory.resolve(namespace + ".lock"),
           directory.resolve(namespace + ".helper"),
           directory.resolve(namespace + ".start"),
+          directory.resolve(namespace + ".heartbeat"),
           directory.resolve(namespace + SOCKET_SUFFIX),
           directory.resolve(namespace + ".log"));
     }
 
-    /// Whether a daemon is starting or running. The locks are tested in the order of their use.
-    boolean hasDaemon() throws IOException {
-      return LockFile.isHeld(startLock) || LockFile.isHeld(lock) || LockFile.isHeld(helperLock);
+    /// Returns whether a daemon must be started, and then notes the time. The locks are tested in
+    /// the order of their use.
+    boolean prepareStart(Instant now) throws IOException {
+      boolean isStarting = LockFile.isHeld(startLock);
+      if ((isStarting && !isOlder(startLock, START_TIMEOUT, now))
+          || LockFile.isHeld(lock)
+          || LockFile.isHeld(helperLock)) {
+        return false;
+      }
+      if (isStarting) {
+        LOG.log(
+            System.Logger.Level.WARNING,
+            "the daemon that supervises attached volumes hangs at its start; starting another");
+        releaseStartLock();
+      }
+      Files.setLastModifiedTime(startLock, FileTime.from(now));
+      return true;
+    }
+
+    /// Whether a daemon is in charge and does not work. One of 0.3.0 has no heartbeat.
+    boolean isStuck(Instant now) throws IOException {
+      return Files.exists(heartbeat)
+          && LockFile.isHeld(lock)
+          && isOlder(heartbeat, HEARTBEAT_TIMEOUT, now);
+    }
+
+    /// The clock may have been set back.
+    private static boolean isOlder(Path file, Duration limit, Instant now) throws IOException {
+      return Duration.between(Files.getLastModifiedTime(file).toInstant(), now)
+              .abs()
+              .compareTo(limit)
+          > 0;
     }
 
     /// Replaces the file, because `flock(1)` does not tell which descriptor holds the lock.
@@ -69,6 +117,8 @@ public final class HostDaemon {
   private final AttachmentController controller;
   private final DaemonFiles files;
   private final StopCondition stop;
+  private final Map<String, String> lastFailures = new HashMap<>();
+  private @Nullable AttachmentHelperServer helperServer;
 
   HostDaemon(
       DeviceAttacher devices, AttachmentController controller, Path directory, StopCondition stop)
@@ -143,14 +193,10 @@ public final class HostDaemon {
         Executors.newCachedThreadPool(
             Thread.ofPlatform().daemon().name("attachment-check").factory());
     try (var supervisor = new AttachmentSupervisor(devices, controller, threads);
-        var _ =
-            AttachmentHelperServer.start(
-                files.socket(),
-                controller,
-                it -> it.isOwnDevice() || devices.isSupervisedHere(it),
-                administrators)) {
+        Closeable _ = this::stopListening) {
       int idleTicks = 0;
       do {
+        var _ = attempt("listen on " + files.socket(), () -> listen(administrators));
         idleTicks = tick(supervisor) ? 0 : idleTicks + 1;
       } while (!(isOnDemand && (idleTicks > IDLE_TICKS || LockFile.isHeld(files.helperLock())))
           && !stop.await(AttachmentSupervisor.INTERVAL));
@@ -165,12 +211,48 @@ public final class HostDaemon {
     }
   }
 
-  private static boolean tick(AttachmentSupervisor supervisor) {
+  private boolean listen(Set<String> administrators) throws IOException {
+    if (helperServer == null) {
+      helperServer =
+          AttachmentHelperServer.start(
+              files.socket(),
+              controller,
+              it -> !it.isUnreadable() && (it.isOwnDevice() || devices.isSupervisedHere(it)),
+              administrators);
+    }
+    return true;
+  }
+
+  private void stopListening() throws IOException {
+    try (var _ = helperServer) {
+      helperServer = null;
+    }
+  }
+
+  private boolean tick(AttachmentSupervisor supervisor) {
+    return attempt(
+            "check the attachments",
+            () -> {
+              boolean hasWork = supervisor.tick();
+              Files.setLastModifiedTime(
+                  Files.writeString(files.heartbeat(), ""), FileTime.from(Instant.now()));
+              return hasWork;
+            })
+        .orElse(true);
+  }
+
+  /// Returns empty if a step fails. The next tick repeats it, and a repeated failure is logged
+  /// once.
+  private Optional<Boolean> attempt(String action, DeviceAttacher.Condition step) {
     try {
-      return supervisor.tick();
-    } catch (IOException e) {
-      LOG.log(System.Logger.Level.WARNING, "cannot list the attachments: {0}", e.getMessage());
-      return true;
+      boolean result = step.holds();
+      lastFailures.remove(action);
+      return Optional.of(result);
+    } catch (IOException | RuntimeException e) {
+      if (!e.toString().equals(lastFailures.put(action, e.toString()))) {
+        LOG.log(System.Logger.Level.ERROR, "cannot {0}: {1}", action, e.toString());
+      }
+      return Optional.empty();
     }
   }
 

@@ -40,4 +40,8 @@ interface HostServices {
   /// Starts the [HostDaemon] unless it is starting or running, and does not wait for it. A failure
   /// is logged.
   void startDaemon();
+
+  /// Whether the daemon in the caller's namespaces has stopped working without exiting. False if
+  /// the caller is not root.
+  boolean isDaemonStuck() throws IOException;
 }

@@ -9,6 +9,7 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.StringJoiner;
@@ -66,7 +67,7 @@ final class LinuxHostServices implements HostServices {
     }
     try {
       var files = HostDaemon.DaemonFiles.create(HostDaemon.DIRECTORY, namespace());
-      if (!files.hasDaemon()) {
+      if (files.prepareStart(Instant.now())) {
         nextStartNanos = System.nanoTime() + START_INTERVAL.toNanos();
         launch(
             launcher.contains("/") ? Path.of(launcher).toAbsolutePath().toString() : launcher,
@@ -78,6 +79,12 @@ final class LinuxHostServices implements HostServices {
           "cannot start the daemon that supervises attached volumes: {0}; start the root helper",
           e.getMessage());
     }
+  }
+
+  @Override
+  public boolean isDaemonStuck() throws IOException {
+    return TrustedDirectory.callerIsRoot()
+        && HostDaemon.DaemonFiles.in(HostDaemon.DIRECTORY, namespace()).isStuck(Instant.now());
   }
 
   /// A service is restarted if it is killed, but runs in the namespaces of process 1. Its name is

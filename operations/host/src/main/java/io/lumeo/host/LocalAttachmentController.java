@@ -5,6 +5,7 @@ import io.lumeo.block.TrustedDirectory;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.LocalCommandRunner;
+import io.lumeo.common.BoundedProbes;
 import io.lumeo.filesystem.FrozenFileSystem;
 import io.lumeo.filesystem.MountEntry;
 import io.lumeo.filesystem.MountTable;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /// The [AttachmentController] that acts with the privileges of this process.
 public record LocalAttachmentController(DeviceAttacher devices) implements AttachmentController {
@@ -30,6 +32,10 @@ public record LocalAttachmentController(DeviceAttacher devices) implements Attac
       new LocalAttachmentController(DeviceAttacher.SYSTEM);
 
   private static final Duration FREEZE_TIMEOUT = Duration.ofMinutes(1);
+
+  /// Measuring a mount needs no I/O on most kernels, but its path may lead through a file system
+  /// that hangs.
+  private static final BoundedProbes MOUNT_PROBES = new BoundedProbes(Duration.ofSeconds(3));
 
   @Override
   public List<AttachmentStatus> list(Predicate<Attachment> selected) throws IOException {
@@ -66,7 +72,11 @@ public record LocalAttachmentController(DeviceAttacher devices) implements Attac
     var tools = devices.fileSystems();
     var first = mounts.getFirst();
     var reachable = Optional.of(first).filter(mount -> isReachable(mount, table));
-    var problem = reachable.flatMap(tools::failure).or(first::failure).orElse(null);
+    var problem =
+        reachable
+            .flatMap(mount -> probe(mount, () -> tools.failure(mount)))
+            .or(first::failure)
+            .orElse(null);
     var state =
         FileSystemInfo.MountState.of(mounts.stream().allMatch(MountEntry::readOnly), problem);
     if (problem == null && devices.isAborted(attachment)) {
@@ -83,7 +93,7 @@ public record LocalAttachmentController(DeviceAttacher devices) implements Attac
     // As in `df`: blocks reserved for root are neither used nor available.
     var usage =
         reachable
-            .flatMap(mount -> tools.space(mount.target()))
+            .flatMap(mount -> probe(mount, () -> tools.space(mount.target())))
             .map(space ->
                 new SpaceUsage(space.usedBytes() + space.availableBytes(), space.usedBytes()));
     var fileSystem =
@@ -102,6 +112,10 @@ public record LocalAttachmentController(DeviceAttacher devices) implements Attac
         fileSystem,
         isRoot,
         tools.growthObstacle(first.type()).orElse(null));
+  }
+
+  private static <T> Optional<T> probe(MountEntry mount, Supplier<Optional<T>> query) {
+    return MOUNT_PROBES.ask(mount, query).orElse(Optional.empty());
   }
 
   @Override

@@ -41,7 +41,7 @@ public record PersistentMounts(FstabFile fstab) {
   public void add(
       StorageAddress address, Attachment attachment, Path mountPoint, List<String> options)
       throws IOException {
-    add(address, attachment.id(), StorageUnits.serving(attachment), mountPoint, options);
+    add(address, attachment.volumeUuid(), StorageUnits.serving(attachment), mountPoint, options);
   }
 
   /// Adds the line of a recovered volume, whose server need not run.
@@ -100,8 +100,10 @@ public record PersistentMounts(FstabFile fstab) {
   /// Changes the key file in the line of a volume, if it has a line.
   ///
   /// @throws IOException if fstab cannot be written
-  public void setKeyFile(String uuid, Path keyFile) throws IOException {
-    var entry = of(uuid).orElse(null);
+  public void setKeyFile(Attachment attachment, Path keyFile) throws IOException {
+    var entry =
+        of(attachment.volumeUuid(), Optional.ofNullable(attachment.directory()).map(Path::of))
+            .orElse(null);
     if (entry != null) {
       fstab.put(entry.source(), entry.target(), withKeyFile(entry.options(), keyFile.toString()));
       reloadSystemd();
@@ -234,17 +236,30 @@ public record PersistentMounts(FstabFile fstab) {
 
   /// The line of a volume.
   ///
+  /// @param directory of its pool, if the lines of the pool's copies must not match
   /// @throws IOException if fstab is unreadable
-  public Optional<FstabFile.Entry> of(String uuid) throws IOException {
-    return fstab.entries().stream()
-        .filter(entry -> entry.options().contains(UUID_OPTION + uuid))
-        .findFirst();
+  public Optional<FstabFile.Entry> of(String uuid, Optional<Path> directory) throws IOException {
+    for (var entry : fstab.entries()) {
+      if (entry.options().contains(UUID_OPTION + uuid)
+          && (directory.isEmpty() || !namesAnotherPool(entry, directory.get()))) {
+        return Optional.of(entry);
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static boolean namesAnotherPool(FstabFile.Entry entry, Path directory)
+      throws IOException {
+    var named = Path.of(entry.source().substring(0, Math.max(0, entry.source().lastIndexOf(':'))));
+    return named.isAbsolute()
+        && StorageDirectories.containsPool(named)
+        && !Files.isSameFile(named, directory);
   }
 
   /// The warning for deleting a volume, if it is mounted at boot.
   Optional<String> warningFor(String uuid) throws StorageSystemException {
     try {
-      return of(uuid)
+      return of(uuid, Optional.empty())
           .map(entry ->
               "%s mounts %s at boot, which will fail; correct that line, or remove it with '%s'"
                   .formatted(

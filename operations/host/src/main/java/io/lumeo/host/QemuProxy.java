@@ -1,7 +1,7 @@
 package io.lumeo.host;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.block.linux.TcpKeepaliveTuner;
+import io.lumeo.block.linux.ForeignSockets;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.json.Json;
 import io.lumeo.filesystem.ExternalToolRunner;
@@ -107,7 +107,7 @@ record QemuProxy(Path directory, ExternalToolRunner tools) implements VolumeProx
   public void shortenKeepalive() throws IOException {
     var process = process();
     if (process.isPresent()) {
-      TcpKeepaliveTuner.apply(process.get().pid(), KEEPALIVE_SECONDS);
+      ForeignSockets.setKeepalive(process.get().pid(), KEEPALIVE_SECONDS);
     }
   }
 

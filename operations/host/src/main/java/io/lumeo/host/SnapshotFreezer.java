@@ -80,7 +80,8 @@ record SnapshotFreezer(
     }
     var names = new HashMap<String, String>();
     var local = attachments.find(origins::contains);
-    local.forEach(status -> names.put(status.attachment().id(), status.attachment().displayName()));
+    local.forEach(
+        status -> names.put(status.attachment().volumeUuid(), status.attachment().displayName()));
     var elsewhere =
         origins.stream()
             .distinct()
@@ -118,9 +119,9 @@ record SnapshotFreezer(
     try {
       for (var status : local) {
         try {
-          frozen.put(status.attachment().id(), freeze(status));
+          frozen.put(status.attachment().volumeUuid(), freeze(status));
         } catch (IOException e) {
-          failures.put(status.attachment().id(), String.valueOf(e.getMessage()));
+          failures.put(status.attachment().volumeUuid(), String.valueOf(e.getMessage()));
         }
       }
       return driver.apply(plan, progress);

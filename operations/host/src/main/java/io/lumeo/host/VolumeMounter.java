@@ -2,21 +2,30 @@ package io.lumeo.host;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
+import io.lumeo.common.BoundedProbes;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.filesystem.FileSystemTools;
 import io.lumeo.filesystem.MountTable;
+import io.lumeo.filesystem.SysfsBlockDevice;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.FileSystemInfo;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /// Attaches, checks and mounts volumes on this host, for commands, fstab and plug-ins. Requires
 /// root. Thread-safe.
@@ -24,6 +33,9 @@ public final class VolumeMounter {
   private static final DeviceAttacher DEVICES = DeviceAttacher.SYSTEM;
   private static final LocalAttachmentController ATTACHMENTS = LocalAttachmentController.SYSTEM;
   private static final FileSystemTools FILE_SYSTEMS = DEVICES.fileSystems();
+
+  /// How long a forced unmount waits for storage that makes no progress.
+  private static final Duration FORCE_TIMEOUT = Duration.ofSeconds(10);
 
   /// More than ext4 leaves unused at the end of a device.
   private static final long MIN_OFFLINE_GROWTH_BYTES = 16L << 20;
@@ -213,31 +225,143 @@ public final class VolumeMounter {
     }
   }
 
+  /// As [#unmount], but fails the volume's I/O if that waits, now or during the unmount. That needs
+  /// neither its server, nor its users, nor the locks of other commands. A volume that works is
+  /// unmounted cleanly.
+  ///
+  /// @param warnings is told if data was discarded, and if programs keep the failed device
+  /// @throws StorageException.Busy if it works, and a program or container uses it
+  public static void forceUnmount(AttachmentStatus status, Consumer<String> warnings)
+      throws IOException {
+    requireRoot();
+    var attachment = status.attachment();
+    if (attachment.isOwnDevice()) {
+      unmount(attachment.id(), true);
+    } else if (!responds(status) || !unmountUnlessStalled(status)) {
+      DEVICES.abort(attachment.id());
+      warnings.accept(
+          "disconnected '%s'; any unwritten data is lost".formatted(attachment.displayName()));
+      releaseAborted(status, warnings);
+    }
+  }
+
+  private static boolean responds(AttachmentStatus status) throws IOException {
+    var attachment = status.attachment();
+    if (status.is(FileSystemInfo.MountState.FAILED) || DEVICES.isAborted(attachment)) {
+      return false;
+    }
+    Supplier<Boolean> recovery =
+        () -> {
+          DEVICES.tryToRecover(attachment);
+          return !DEVICES.isDetached(attachment);
+        };
+    return reachesServer(status)
+        && new BoundedProbes(FORCE_TIMEOUT).ask(attachment, recovery).orElse(attachment.isRemote())
+        && !DEVICES.hasLostProxy(attachment)
+        && !isStalled(status);
+  }
+
+  /// The connection to a remote server may work although a new one fails.
+  private static boolean reachesServer(AttachmentStatus status) throws IOException {
+    var attachment = status.attachment();
+    return (!attachment.isUnreadable() && attachment.source().probeServer().isEmpty())
+        || (attachment.source().socket().isEmpty()
+            && DEVICES.kernel.completesRead(Path.of(status.device())));
+  }
+
+  private static boolean isStalled(AttachmentStatus status) throws IOException {
+    try {
+      return SysfsBlockDevice.of(Path.of(status.device())).isStalledFor(FORCE_TIMEOUT);
+    } catch (NoSuchFileException _) {
+      return false; // it has just been removed
+    }
+  }
+
+  /// Returns false if the device stalls first, as when the last writes find the pool full.
+  private static boolean unmountUnlessStalled(AttachmentStatus status) throws IOException {
+    var unmounting =
+        new FutureTask<>(() -> {
+          unmount(status.attachment().id(), true);
+          return true;
+        });
+    Thread.ofPlatform().daemon().start(unmounting);
+    while (true) {
+      try {
+        return unmounting.get(1, TimeUnit.SECONDS);
+      } catch (TimeoutException _) {
+        if ((isStalled(status) || !reachesServer(status)) && !unmounting.isDone()) {
+          return false;
+        }
+      } catch (ExecutionException e) {
+        if (DEVICES.isAborted(status.attachment())) {
+          return false;
+        }
+        throw e.getCause() instanceof IOException failure ? failure : new IOException(e);
+      } catch (InterruptedException _) {
+        Thread.currentThread().interrupt();
+        throw new InterruptedIOException("interrupted");
+      }
+    }
+  }
+
+  /// The daemon removes the rest when the last user of the device is gone.
+  private static void releaseAborted(AttachmentStatus status, Consumer<String> warnings)
+      throws IOException {
+    var attachment = status.attachment();
+    var device = DEVICES.device(attachment.id()).orElse(null);
+    if (device != null) {
+      removeMounts(status, true);
+    }
+    try {
+      DEVICES.detach(attachment.id());
+    } catch (StorageException.Busy _) {
+      if (device != null && DEVICES.device(attachment.id()).isPresent()) {
+        DEVICES.detachWhenUnused(attachment, device);
+      }
+      warnings.accept(
+          "%s is still open or mounted in a container, and all its I/O fails; stop its users before you mount '%s' again"
+              .formatted(status.device(), attachment.displayName()));
+    }
+  }
+
   private static void release(AttachmentStatus status, boolean force) throws IOException {
     var attachment = status.attachment();
-    var device = Path.of(status.device());
-    requireNoContainer(status);
     DEVICES.tryToRecover(attachment);
     var problem = DEVICES.problem(attachment);
+    boolean mayHaveWrites =
+        !attachment.source().readOnly()
+            && !status.is(FileSystemInfo.MountState.FAILED)
+            && !DEVICES.isAborted(attachment);
+    if (problem.isPresent() && mayHaveWrites && !force) {
+      throw new StorageException.Busy(
+          "cannot flush '%s': %s; start its server, or discard unwritten data with --force"
+              .formatted(attachment.displayName(), problem.get()));
+    }
+    if (!force || problem.isEmpty()) {
+      requireNoContainer(status);
+    }
     if (problem.isPresent()) {
-      boolean mayHaveWrites =
-          !attachment.source().readOnly() && !status.is(FileSystemInfo.MountState.FAILED);
-      if (mayHaveWrites && !force) {
-        throw new StorageException.Busy(
-            "cannot flush '%s': %s; start its server, or discard unwritten data with --force"
-                .formatted(attachment.displayName(), problem.get()));
-      }
       DEVICES.abort(attachment.id());
     }
-    ATTACHMENTS.thawIfAbandoned(attachment.id(), device);
+    removeMounts(status, false);
+    DEVICES.detach(attachment.id());
+  }
+
+  private static void removeMounts(AttachmentStatus status, boolean evenIfBusy) throws IOException {
+    var device = Path.of(status.device());
+    ATTACHMENTS.thawIfAbandoned(status.attachment().id(), device);
     for (var mountPoint : status.mountPoints().reversed()) {
       var table = MountTable.read();
       // An earlier unmount may have propagated to it, or another file system may cover it.
-      if (table.at(mountPoint).filter(table.of(device)::contains).isPresent()) {
+      if (table.at(mountPoint).filter(table.of(device)::contains).isEmpty()) {
+        continue;
+      }
+      if (evenIfBusy) {
+        FILE_SYSTEMS.unmountLazily(mountPoint);
+      } else {
         FILE_SYSTEMS.unmount(mountPoint);
       }
     }
-    DEVICES.detach(attachment.id());
   }
 
   /// Unmounting on the host would succeed, and leave the container's mount unmonitored. A container

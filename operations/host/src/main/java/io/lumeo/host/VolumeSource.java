@@ -3,9 +3,11 @@ package io.lumeo.host;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.block.holder.HolderLifetime;
 import io.lumeo.block.holder.LegacyHolderTags;
 import io.lumeo.block.holder.VolumeHolder;
+import io.lumeo.common.BoundedProbes;
 import io.lumeo.common.UnixSockets;
 import io.lumeo.common.json.Json;
 import io.lumeo.filesystem.SysfsBlockDevice;
@@ -28,6 +30,7 @@ import java.net.URLEncoder;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -53,6 +56,7 @@ public record VolumeSource(
     @Nullable String claim,
     @Nullable RemoteVolume remote) {
 
+  private static final BoundedProbes SERVER_PROBES = new BoundedProbes(Duration.ofSeconds(5));
   private static final String TLS_OBJECT = "tls";
   private static final Pattern UNIX = Pattern.compile("nbd\\+unix:///([^?]*)\\?socket=(.+)");
   private static final Pattern TCP = Pattern.compile("nbd://\\[?([^/\\]]+)]?:(\\d+)/(.*)");
@@ -254,9 +258,55 @@ public record VolumeSource(
     if (remote != null) {
       return remote.problem();
     }
+    // Connecting hangs if the server's backlog is full, or its directory hangs.
     return socket()
-        .filter(socket -> !UnixSockets.isListening(socket))
-        .map("no server is listening on %s"::formatted);
+        .flatMap(socket ->
+            SERVER_PROBES
+                .ask(
+                    socket,
+                    () ->
+                        UnixSockets.isListening(socket)
+                            ? Optional.<String>empty()
+                            : Optional.of("no server is listening on " + socket))
+                .orElseGet(this::noAnswer));
+  }
+
+  /// As [#serverProblem], but within seconds, and also for a server that listens and does not
+  /// answer. Empty if the caller may not ask.
+  Optional<String> probeServer() {
+    return SERVER_PROBES.ask(this, this::askServer).orElseGet(this::noAnswer);
+  }
+
+  private Optional<String> askServer() {
+    if (!TrustedDirectory.callerIsRoot() && !isSocketAccessible()) {
+      return Optional.empty();
+    }
+    if (socket().isEmpty() || !hasHolder()) {
+      return serverProblem();
+    }
+    try {
+      var _ = control(Operation.IDENTIFY, null, null);
+      return Optional.empty();
+    } catch (StorageException.Failed e) {
+      return serverProblem().or(() -> Optional.ofNullable(e.getMessage()));
+    } catch (IOException _) {
+      return Optional.empty(); // a refusal is an answer
+    }
+  }
+
+  /// Whether a failure to connect is that of the server, and not of the caller's permissions or
+  /// namespace.
+  boolean isSocketAccessible() {
+    return socket()
+        .filter(it ->
+            Files.isWritable(it)
+                || (Files.notExists(it) && Files.isDirectory(it.resolveSibling("."))))
+        .isPresent();
+  }
+
+  private Optional<String> noAnswer() {
+    return Optional.of(
+        "the server at %s does not answer".formatted(socket().map(Path::toString).orElse(address)));
   }
 
   boolean isDevice() {

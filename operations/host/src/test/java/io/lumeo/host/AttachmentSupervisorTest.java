@@ -1,12 +1,14 @@
 package io.lumeo.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.HolderRequest;
 import io.lumeo.block.holder.HolderRequest.RequestState;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -71,7 +73,7 @@ class AttachmentSupervisorTest {
 
   private void act(Random random, String id) throws IOException {
     try {
-      switch (random.nextInt(12)) {
+      switch (random.nextInt(13)) {
         case 0, 1, 2 -> host.mount(id);
         case 3, 4 -> host.unmount(id);
         case 5 -> host.attacher.detach(id);
@@ -82,11 +84,54 @@ class AttachmentSupervisorTest {
           supervisor.tick();
         }
         case 9 -> host.restartServer();
+        case 10 -> addUnknownFields(id);
         default -> supervisor.tick();
       }
     } catch (StorageException | SimulatedDevices.Killed _) {
       restart();
     }
+  }
+
+  private Path recordOf(String id) {
+    return Path.of(host.attacher.directory(id) + ".json");
+  }
+
+  private void addUnknownFields(String id) throws IOException {
+    if (Files.exists(recordOf(id))) {
+      var text = Files.readString(recordOf(id));
+      Files.writeString(
+          recordOf(id), text.replace("{", "{\"new%d\":[1],".formatted(text.length())));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "{", "null", "[]", "{\"id\": 1}", "directory"})
+  void unreadableRecordAffectsOnlyItsOwnDeviceWhichCanBeReleased(String content)
+      throws IOException {
+    host.isLocal = true;
+    host.mount("a");
+    host.mount("b");
+    Files.writeString(host.attacher.root().resolve("junk.unreleased"), content);
+    Files.writeString(recordOf("a"), content);
+    if (content.equals("directory")) {
+      Files.delete(recordOf("a"));
+      Files.createDirectory(recordOf("a"));
+    }
+
+    host.restartServer();
+    tickFor(Duration.ofSeconds(5));
+    host.mount("c");
+
+    assertThat(host.find("b").orElseThrow().isConnected).isTrue();
+    assertThat(host.find("a").orElseThrow().isAborted).isFalse();
+    assertThatThrownBy(() -> host.mount("a"))
+        .hasMessageContaining("%s is unreadable", recordOf("a"));
+
+    host.attacher.abort(host.attacher.records(Attachment::isUnreadable).getFirst().id());
+    assertThat(host.find("a").orElseThrow().isAborted).isTrue();
+    VOLUMES.forEach(host::unmount);
+    supervisor.tick();
+    assertThat(host.attacher.root()).isEmptyDirectory();
   }
 
   @Test

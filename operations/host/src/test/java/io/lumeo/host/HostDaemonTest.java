@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
@@ -57,6 +58,38 @@ class HostDaemonTest {
 
     assertThat(first.get()).isTrue();
     assertThat(host.daemonStarts).isOne();
+  }
+
+  @Test
+  void daemonThatHangsIsBypassedAtItsStartAndReportedLater() throws Exception {
+    var files = HostDaemon.DaemonFiles.create(directory, "own");
+    var start = Instant.parse("2001-01-01T00:00:00Z");
+    assertThat(files.prepareStart(start)).isTrue();
+    try (var _ = LockFile.acquire(files.startLock())) {
+      assertThat(files.prepareStart(start.plus(HostDaemon.START_TIMEOUT))).isFalse();
+      assertThat(files.prepareStart(start.plus(HostDaemon.START_TIMEOUT).plusSeconds(1))).isTrue();
+      assertThat(LockFile.isHeld(files.startLock())).isFalse();
+    }
+
+    daemon(_ -> true).runOnDemand();
+    var limit =
+        Files.getLastModifiedTime(files.heartbeat()).toInstant().plus(HostDaemon.HEARTBEAT_TIMEOUT);
+    assertThat(files.isStuck(limit.plusSeconds(1))).as("after its exit").isFalse();
+    try (var _ = LockFile.acquire(files.lock())) {
+      assertThat(files.isStuck(limit)).isFalse();
+      assertThat(files.isStuck(limit.plusSeconds(1))).isTrue();
+    }
+  }
+
+  @Test
+  void daemonSupervisesWithoutItsSocket() throws Exception {
+    host.mount("a");
+    host.unmount("a");
+    Files.createDirectories(directory.resolve("own.sock/occupied"));
+
+    daemon(_ -> false).runOnDemand();
+
+    assertThat(host.proxies).isEmpty();
   }
 
   private HostDaemon daemon(HostDaemon.StopCondition stop) throws IOException {

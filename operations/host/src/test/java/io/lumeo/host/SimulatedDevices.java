@@ -291,7 +291,7 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
   }
 
   @Override
-  public void disconnect(Path path) throws IOException {
+  public void disconnect(Path path, String name) throws IOException {
     step();
     device(path).isAborted = true;
     device(path).isRemovedOnClose = true;
@@ -377,6 +377,11 @@ final class SimulatedDevices implements KernelDevices, HostServices, AttachmentC
   @Override
   public void startDaemon() {
     daemonStarts++;
+  }
+
+  @Override
+  public boolean isDaemonStuck() {
+    return false;
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.lumeo.service;
 
 import io.lumeo.alerts.AlertDetails;
+import io.lumeo.problem.Problem;
 import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.StorageSystemException;
@@ -33,6 +34,15 @@ public interface SystemObserver {
   /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration or the state database cannot be accessed
   DefaultScope defaultScope() throws StorageSystemException, IOException;
+
+  /// The problems of this host's attached volumes, which are found even if their systems do not
+  /// answer. A server reports them with each system instead.
+  ///
+  /// @param system the SYSTEM of an address; empty for the selected one, or else for all
+  /// @throws IOException if the kernel's state cannot be read
+  default List<Problem> attachmentProblems(String system) throws IOException {
+    return List.of();
+  }
 
   /// The firing, pending and recently resolved alerts of one system, or of all.
   ///

@@ -18,7 +18,7 @@ class DriversTest {
 
   /// LVM-specific code: tuning, benchmarks and block device tools.
   private static final String LVM_VERBS =
-      "(tuning|benchmarks)\\..*|service.local.(AttachedVolume|NbdVolumeInspector)";
+      "(tuning|benchmarks)\\..*|service.local.(AttachedVolume|NbdVolumeInspector)|service.environment.LvmScanGuard";
 
   @Test
   void onlyItsOwnVerbsKnowTheLvmDriver() {

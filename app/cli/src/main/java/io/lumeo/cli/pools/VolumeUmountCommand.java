@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
 final class VolumeUmountCommand implements Callable<Integer> {
   private final CliSession session;
 
-  @Mixin private PoolCommandOptions.WithDryRun change;
+  @Mixin private PoolCommandOptions.WithConfirmation change;
 
   @Parameters(
       paramLabel = "NAME",
@@ -41,7 +41,7 @@ final class VolumeUmountCommand implements Callable<Integer> {
   @Option(
       names = "--force",
       description =
-          "Discard unwritten data if the server is down, or take the volume from a guest or another machine.")
+          "Fail the I/O of a volume that hangs, or take it from a guest or another machine.")
   private boolean force;
 
   @Option(
@@ -58,13 +58,13 @@ final class VolumeUmountCommand implements Callable<Integer> {
 
   VolumeUmountCommand(CliSession session) {
     this.session = session;
-    this.change = new PoolCommandOptions.WithDryRun(session.environment().variables());
+    this.change = new PoolCommandOptions.WithConfirmation(session.environment().variables());
   }
 
   @Override
   public Integer call() throws StorageSystemException, IOException {
     var context =
-        session.context(change.selector(configuration), change.output, change.dryRun, false);
+        session.context(change.selector(configuration), change.output, change.dryRun, change.yes);
     if (client != null && persistent) {
       throw new StorageSystemException.InvalidArgument(
           "--persistent cannot change the fstab of another machine; omit it or --client");

@@ -261,7 +261,7 @@ public final class LinuxSyscalls {
     return callWithBuffer("write", descriptor, source);
   }
 
-  private static int callWithBuffer(String function, int descriptor, byte[] bytes) {
+  static int callWithBuffer(String function, int descriptor, byte[] bytes) {
     try (var arena = Arena.ofConfined()) {
       var buffer = arena.allocateFrom(ValueLayout.JAVA_BYTE, bytes);
       int result = call(find(function), descriptor, buffer.address(), bytes.length, 0);

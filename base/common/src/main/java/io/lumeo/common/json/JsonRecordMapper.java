@@ -85,6 +85,14 @@ public final class JsonRecordMapper {
     return type.cast(JsonRecordReader.LENIENT.readObject(tree, type));
   }
 
+  /// Like [#fromTree], but skips unknown fields, which a later release may have written.
+  ///
+  /// @throws InvalidJsonException if a field is missing or of the wrong type
+  public static <T> T fromTreeOfAnyRelease(@Nullable Object tree, Class<T> type)
+      throws InvalidJsonException {
+    return type.cast(new JsonRecordReader(false, Object.class, true).readObject(tree, type));
+  }
+
   /// Like [#fromTree], for an array.
   ///
   /// @throws InvalidJsonException if the tree is not an array or an item is invalid

@@ -38,7 +38,8 @@ import org.jspecify.annotations.Nullable;
 /// @param stored whether Lumeo wrote the tree: then only an [OmitIfNull] field may be missing, and
 ///   a number may be NaN or infinite
 /// @param typeArgument the actual type for the type parameter of a generic record
-public record JsonRecordReader(boolean stored, Class<?> typeArgument) {
+/// @param ignoresUnknown whether to skip unknown fields instead of rejecting them
+public record JsonRecordReader(boolean stored, Class<?> typeArgument, boolean ignoresUnknown) {
   static final JsonRecordReader LENIENT = new JsonRecordReader(false, Object.class);
 
   /// JSON has no such numbers, so they are written as strings.
@@ -49,6 +50,11 @@ public record JsonRecordReader(boolean stored, Class<?> typeArgument) {
   private static final Map<Class<?>, List<Class<?>>> SUBTYPES = new ConcurrentHashMap<>();
   private static final Map<RecordComponent, Boolean> NULLABLE = new ConcurrentHashMap<>();
   private static final Map<Class<?>, Map<String, Object>> CONSTANTS = new ConcurrentHashMap<>();
+
+  /// A reader that rejects unknown fields.
+  public JsonRecordReader(boolean stored, Class<?> typeArgument) {
+    this(stored, typeArgument, false);
+  }
 
   /// Reads a record, or the subtype of a sealed interface that the tree selects.
   ///
@@ -66,7 +72,7 @@ public record JsonRecordReader(boolean stored, Class<?> typeArgument) {
       arguments[i] = given;
       known += given != null || fields.containsKey(components.get(i).name()) ? 1 : 0;
     }
-    if (known < fields.size()) {
+    if (known < fields.size() && !ignoresUnknown) {
       rejectUnknownFields(fields, type);
     }
     for (int i = 0; i < arguments.length; i++) {

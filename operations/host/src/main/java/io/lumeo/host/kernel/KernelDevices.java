@@ -84,10 +84,11 @@ public interface KernelDevices {
   /// @throws StorageException.Denied if the key is wrong
   void createCrypt(Path ciphertext, String name, String keyFile) throws IOException;
 
-  /// Fails all pending and future requests of an NBD device. It disappears when it is closed.
+  /// Fails all pending and future requests of an NBD device. It disappears when it is closed. The
+  /// server need not respond.
   ///
   /// @throws IOException if the device is gone
-  void disconnect(Path device) throws IOException;
+  void disconnect(Path device, String name) throws IOException;
 
   /// Makes a device disappear when its last user closes it.
   ///

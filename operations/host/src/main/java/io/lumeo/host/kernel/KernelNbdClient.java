@@ -11,6 +11,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.Optional;
@@ -60,6 +61,10 @@ final class KernelNbdClient {
   private static final int FLAG_READ_ONLY = 2;
   private static final int CFLAG_DISCONNECT_ON_CLOSE = 2;
 
+  /// Far above the devices that other programs use by habit, as in `qemu-nbd -d /dev/nbd0`. The
+  /// kernel creates a device on demand.
+  private static final int FIRST_INDEX = 1000;
+
   private final int family;
 
   /// The only multicast group, whose only message is `NBD_CMD_LINK_DEAD`.
@@ -89,19 +94,33 @@ final class KernelNbdClient {
 
   /// Connects a free device, and returns its path. `name` appears in `/sys/block/nbdN/backend`.
   Path connect(NegotiatedSocket connection, String name, boolean readOnly) throws IOException {
-    var reply =
-        request(
-            family,
-            CMD_CONNECT,
-            number(ATTR_SIZE_BYTES, connection.sizeBytes()),
-            number(ATTR_SERVER_FLAGS, connection.flags() | (readOnly ? FLAG_READ_ONLY : 0)),
-            number(ATTR_BLOCK_SIZE_BYTES, UnitFormat.SECTOR_BYTES),
-            // With a timeout, the kernel would fail requests that wait for a restarting server.
-            number(ATTR_TIMEOUT, 0),
-            number(ATTR_DEAD_CONN_TIMEOUT, KernelDevices.RECONNECT_SECONDS),
-            text(ATTR_BACKEND_IDENTIFIER, name),
-            sockets(connection));
-    return device(reply);
+    for (int index = FIRST_INDEX; ; index++) {
+      var device = Path.of("/dev/nbd" + index);
+      try {
+        if (!Files.exists(Path.of("/sys/block/nbd" + index, "backend"))) {
+          connect(device, connection, name, readOnly);
+          return device;
+        }
+      } catch (StorageException.Busy _) {
+        // Another process has taken it. The kernel refuses an index beyond its last.
+      }
+    }
+  }
+
+  private void connect(Path device, NegotiatedSocket connection, String name, boolean readOnly)
+      throws IOException {
+    request(
+        family,
+        CMD_CONNECT,
+        index(device),
+        number(ATTR_SIZE_BYTES, connection.sizeBytes()),
+        number(ATTR_SERVER_FLAGS, connection.flags() | (readOnly ? FLAG_READ_ONLY : 0)),
+        number(ATTR_BLOCK_SIZE_BYTES, UnitFormat.SECTOR_BYTES),
+        // With a timeout, the kernel would fail requests that wait for a restarting server.
+        number(ATTR_TIMEOUT, 0),
+        number(ATTR_DEAD_CONN_TIMEOUT, KernelDevices.RECONNECT_SECONDS),
+        text(ATTR_BACKEND_IDENTIFIER, name),
+        sockets(connection));
   }
 
   /// Replaces a device's connection if it is dead. Otherwise the kernel ignores the new one.
@@ -236,9 +255,11 @@ final class KernelNbdClient {
       return result;
     }
     var message = "cannot configure an NBD device: %s: %s".formatted(call, Errno.describe(-result));
-    throw result == -Errno.ENOENT
-        ? new StorageException.NotFound(message)
-        : new StorageException.Failed(message);
+    throw switch (-result) {
+      case Errno.ENOENT -> new StorageException.NotFound(message);
+      case Errno.EBUSY -> new StorageException.Busy(message);
+      default -> new StorageException.Failed(message);
+    };
   }
 
   private record DeadLinkSubscription(NetlinkSocket netlink) implements KernelDevices.LinkMonitor {

@@ -2,7 +2,9 @@ package io.lumeo.host.kernel;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.linux.Errno;
+import io.lumeo.block.linux.ForeignSockets;
 import io.lumeo.block.linux.LinuxSyscalls;
+import io.lumeo.block.linux.PeerProcess;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.filesystem.Cryptsetup;
 import io.lumeo.filesystem.ExternalToolRunner;
@@ -21,10 +23,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /// The [KernelDevices] of this host, through sysfs, netlink, `losetup` and `cryptsetup`.
 public record LinuxKernelDevices(ExternalToolRunner tools) implements KernelDevices {
   private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(15);
+  private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(5);
   private static final System.Logger LOG = System.getLogger(LinuxKernelDevices.class.getName());
   private static final String CRYPTSETUP_PACKAGE = "cryptsetup-bin";
 
@@ -111,11 +116,34 @@ public record LinuxKernelDevices(ExternalToolRunner tools) implements KernelDevi
   @Override
   public Path createNbd(LocalNbdExport export, String name, boolean readOnly) throws IOException {
     Path device;
-    try (var connection = ServerCalls.withTimeout(export::connectForKernel)) {
+    try (var connection = connect(export, name)) {
       device = kernelClient().connect(connection, name, readOnly);
     }
     setResendTimer(device);
+    if (Files.notExists(device)) {
+      // The /dev of a container does not get new devices.
+      var number = SysfsBlockDevice.of(device).number().split(":", 2);
+      tools.runChecked(
+          "coreutils", List.of("mknod", "-m", "600", device.toString(), "b", number[0], number[1]));
+    }
     return device;
+  }
+
+  /// Labels the connection for [#disconnect].
+  private static LocalNbdExport.NegotiatedSocket connect(LocalNbdExport export, String name)
+      throws IOException {
+    var connection = ServerCalls.withTimeout(export::connectForKernel);
+    try {
+      ForeignSockets.label(
+          connection.descriptor(), name, PeerProcess.pidOf(connection.descriptor()));
+    } catch (IOException e) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "a forced unmount may have to wait for the server of {0}: {1}",
+          export.socket(),
+          e.getMessage());
+    }
+    return connection;
   }
 
   private static void setResendTimer(Path device) {
@@ -147,14 +175,14 @@ public record LinuxKernelDevices(ExternalToolRunner tools) implements KernelDevi
 
   @Override
   public void reconnect(Path device, LocalNbdExport export, String name) throws IOException {
-    try (var connection = ServerCalls.withTimeout(export::connectForKernel)) {
+    try (var connection = connect(export, name)) {
       kernelClient().reconnect(device, connection, name);
     }
   }
 
   @Override
   public void growNbd(Path device, LocalNbdExport export, String name) throws IOException {
-    try (var connection = ServerCalls.withTimeout(export::connectForKernel)) {
+    try (var connection = connect(export, name)) {
       var client = kernelClient();
       client.reconnect(device, connection, name);
       if (connection.sizeBytes() > SysfsBlockDevice.of(device).sizeBytes()) {
@@ -180,7 +208,17 @@ public record LinuxKernelDevices(ExternalToolRunner tools) implements KernelDevi
   }
 
   @Override
-  public void disconnect(Path device) throws IOException {
+  public void disconnect(Path device, String name) throws IOException {
+    try {
+      // The kernel cannot disconnect while it is sending to a server that does not read.
+      ForeignSockets.shutDownPeers(name);
+    } catch (IOException e) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "{0}; if disconnecting {1} hangs, kill that process",
+          e.getMessage(),
+          device);
+    }
     kernelClient().disconnect(device);
   }
 
@@ -203,11 +241,24 @@ public record LinuxKernelDevices(ExternalToolRunner tools) implements KernelDevi
     }
   }
 
+  /// Opens a device. That hangs while another process flushes or scans it and gets no answer; that
+  /// process then keeps the number in use.
   @Override
   public Closeable pin(Path device) {
-    int descriptor =
-        LinuxSyscalls.open(device.toString(), LinuxSyscalls.O_RDONLY | LinuxSyscalls.O_CLOEXEC, 0);
-    return () -> LinuxSyscalls.close(descriptor);
+    var descriptor =
+        CompletableFuture.supplyAsync(
+            () ->
+                LinuxSyscalls.open(
+                    device.toString(), LinuxSyscalls.O_RDONLY | LinuxSyscalls.O_CLOEXEC, 0),
+            task -> Thread.ofPlatform().daemon().start(task));
+    var _ =
+        descriptor
+            .copy()
+            .completeOnTimeout(-1, OPEN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+            .join();
+    return () -> {
+      var _ = descriptor.thenAccept(LinuxSyscalls::close);
+    };
   }
 
   @Override

@@ -168,7 +168,12 @@ record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
               volume,
               "the mount of %s at %s is waiting: %s"
                   .formatted(name(volume), path, fileSystem.problem()),
-              List.of(manual("Start the volume's server, or restore the connection to it.")));
+              List.of(
+                  manual("Start the volume's server, or restore the connection to it."),
+                  RemedyAction.UNMOUNT_VOLUME
+                      .of(path)
+                      .withInstruction(
+                          "Or fail its I/O and discard its unwritten data: {command} --force")));
       case FAILED ->
           problems.add(
               ProblemCode.MOUNT_FAILED,

@@ -5,10 +5,18 @@ import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.commands.SshCommandRunner;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.helper.RootHelperClient;
+import io.lumeo.host.Attachment;
+import io.lumeo.host.AttachmentController;
+import io.lumeo.host.AttachmentHealthCheck;
+import io.lumeo.problem.Problem;
 import io.lumeo.storage.StorageSystemException;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
 
 /// Opens connections to hosts.
 public interface HostConnector {
@@ -33,6 +41,15 @@ public interface HostConnector {
     return List.of();
   }
 
+  /// The problems of the volumes that are attached to this host, which are found without their
+  /// systems.
+  ///
+  /// @param directory selects those of one pool or gateway
+  /// @throws IOException if the kernel's state cannot be read
+  default List<Problem> attachmentProblems(Optional<Path> directory) throws IOException {
+    return List.of();
+  }
+
   /// The production implementation.
   ///
   /// @param runtimeDirectory the directory for SSH control sockets
@@ -49,14 +66,25 @@ public interface HostConnector {
       }
 
       @Override
+      public List<Problem> attachmentProblems(Optional<Path> directory) throws IOException {
+        Predicate<Attachment> selected = it -> directory.map(it::isFrom).orElse(true);
+        var attachments = AttachmentController.forThisProcess();
+        var problems = new ArrayList<>(new AttachmentHealthCheck(attachments).problems(selected));
+        if (!attachments.list(selected).isEmpty() && hasLocalLvm()) {
+          new LvmScanGuard(LocalCommandRunner.direct()).checkHostFilter().ifPresent(problems::add);
+        }
+        return problems;
+      }
+
+      @Override
       public CommandRunner local(boolean sudo) {
         if (sudo) {
-          return LocalCommandRunner.withSudo();
+          return new LvmScanGuard(LocalCommandRunner.withSudo());
         }
         var direct = LocalCommandRunner.direct();
         return Files.isWritable(HELPER_SOCKET) && !"root".equals(System.getProperty("user.name"))
             ? new RootHelperClient(HELPER_SOCKET, direct)
-            : direct;
+            : new LvmScanGuard(direct);
       }
 
       @Override

@@ -2,6 +2,8 @@ package io.lumeo.service.inventory;
 
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ObservedSystem;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.pool.PoolService;
@@ -49,12 +51,20 @@ public record InventoryService(ServiceContext context) {
   public record HostInventory(
       Inventory inventory, Map<String, String> usageLevels, RemedyCommandTarget commands) {}
 
-  /// Lists pools.
+  /// Lists pools. It first warns about attached volumes with problems, because their pools may not
+  /// answer.
   ///
   /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
   public InventoryListing<ListedPool> pools(@Nullable StorageAddress address)
       throws StorageSystemException, IOException {
+    for (var problem :
+        context.observer().attachmentProblems(address == null ? "" : address.system())) {
+      if (problem.code() != ProblemCode.LVM_SCANS_VOLUMES) {
+        context.warn(
+            "%s; run '%s'".formatted(problem.detail(), RemedyAction.DIAGNOSE.of().command()));
+      }
+    }
     var path = address == null ? "" : address.path();
     return list(
         address,

@@ -4,6 +4,7 @@ import io.lumeo.agent.process.SystemdNotifier;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.helper.RootHelperServer;
 import io.lumeo.host.HostDaemon;
+import io.lumeo.service.environment.LvmScanGuard;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,7 +25,8 @@ public record DaemonRunnerService(LocalServiceContext context) {
       throws IOException, InterruptedException {
     var allowed = new HashSet<>(users);
     allowed.add("root");
-    try (var _ = RootHelperServer.start(socket, LocalCommandRunner.direct(), allowed)) {
+    try (var _ =
+        RootHelperServer.start(socket, new LvmScanGuard(LocalCommandRunner.direct()), allowed)) {
       var daemon = HostDaemon.create(this::awaitStop);
       started.run();
       context.requester().stop().arm();

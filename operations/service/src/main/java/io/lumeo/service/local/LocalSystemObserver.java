@@ -5,6 +5,7 @@ import io.lumeo.agent.monitoring.OnDemandMonitoring;
 import io.lumeo.alerts.AlertDetails;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.problem.Problem;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.HostResults;
 import io.lumeo.service.ObservedSystem.ConfiguredSystem;
@@ -13,6 +14,7 @@ import io.lumeo.service.SystemObserver;
 import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -47,6 +49,15 @@ record LocalSystemObserver(LocalServiceContext context) implements SystemObserve
   public DefaultScope defaultScope() throws StorageSystemException, IOException {
     var all = all();
     return new DefaultScope(all, context.locator().localSystems(all));
+  }
+
+  @Override
+  public List<Problem> attachmentProblems(String system) throws IOException {
+    var directory = system.isEmpty() ? selector().directory() : StorageAddress.directoryOf(system);
+    boolean isThisHost = system.isEmpty() ? !selector().selectsSystem() : system.equals("local");
+    return directory.isPresent() || isThisHost
+        ? context.environment().connections().attachmentProblems(directory)
+        : List.of();
   }
 
   @Override

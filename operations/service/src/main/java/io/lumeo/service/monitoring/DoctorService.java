@@ -5,9 +5,11 @@ import io.lumeo.agent.monitoring.OnDemandMonitoring;
 import io.lumeo.agent.runs.AutoExtendCandidate;
 import io.lumeo.agent.runs.IneffectiveSetting;
 import io.lumeo.alerts.BuiltInAlertRules;
+import io.lumeo.common.BoundedProbes;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.policies.GrowthRule;
 import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.problem.Severity;
 import io.lumeo.reports.doctor.HealthCheckReport;
@@ -16,8 +18,10 @@ import io.lumeo.service.ObservedSystem;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.policy.BackupHealthCheck;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.IoExceptionMapper;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -28,6 +32,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Checks systems for problems and suggests remedies. It changes nothing.
 public record DoctorService(ServiceContext context) {
+  /// How long the systems may take while a mount is waiting, since its cause may block them too.
+  private static final Duration OUTAGE_TIMEOUT = Duration.ofSeconds(15);
+
   /// The problems of the systems that answered.
   ///
   /// @param examined their names, if none was requested
@@ -44,11 +51,67 @@ public record DoctorService(ServiceContext context) {
     }
   }
 
-  /// Examines the system that is named, else those of this directory or host.
+  /// Examines the system that is named, else those of this directory or host and all attached
+  /// volumes.
   ///
   /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
   public DoctorResult examine(String name) throws StorageSystemException, IOException {
+    var attachments = context.observer().attachmentProblems(name);
+    if (attachments.stream().allMatch(it -> it.code() == ProblemCode.LVM_SCANS_VOLUMES)) {
+      return withProblems(examineSystems(name), attachments);
+    }
+    var systems =
+        attachments.stream().noneMatch(it -> it.code() == ProblemCode.MOUNT_WAITING)
+            ? examineOrFailure(name)
+            : new BoundedProbes(OUTAGE_TIMEOUT)
+                .ask(name, () -> examineOrFailure(name))
+                .orElseGet(() ->
+                    failed(
+                        new StorageSystemException.TimedOut(
+                            "only the attached volumes were checked, because the storage did not answer within %d s; check its server"
+                                .formatted(OUTAGE_TIMEOUT.toSeconds()))));
+    return withProblems(systems, attachments);
+  }
+
+  /// Adds the problems that no system has reported.
+  private static DoctorResult withProblems(DoctorResult result, List<Problem> more) {
+    var report = result.examination();
+    var problems = new ArrayList<>(report.problems());
+    more.stream()
+        .filter(it ->
+            report.problems().stream()
+                .noneMatch(known ->
+                    known.code() == it.code()
+                        && (known.subjectId().equals(it.subjectId())
+                            || known.detail().equals(it.detail()))))
+        .forEach(problems::add);
+    return new DoctorResult(
+        new HealthCheckReport(report.system(), report.takenAt(), problems, report.gauges()),
+        result.examined(),
+        result.skipped(),
+        result.failure());
+  }
+
+  private DoctorResult examineOrFailure(String name) {
+    try {
+      return examineSystems(name);
+    } catch (StorageSystemException e) {
+      return failed(e);
+    } catch (IOException e) {
+      return failed(IoExceptionMapper.map("check the storage", e));
+    }
+  }
+
+  private DoctorResult failed(StorageSystemException failure) {
+    return new DoctorResult(
+        new HealthCheckReport("local", context.now(), List.of(), List.of()),
+        List.of(),
+        List.of(),
+        failure);
+  }
+
+  private DoctorResult examineSystems(String name) throws StorageSystemException, IOException {
 
     if (!name.isEmpty() || context.observer().selector().selectsSystem()) {
       return new DoctorResult(examine(context.observer().locate(name)), List.of(), List.of(), null);

@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.host.Attachment;
 import io.lumeo.host.AttachmentStatus;
 import io.lumeo.host.Decryption;
+import io.lumeo.host.DeviceAttacher;
 import io.lumeo.host.GatewayDirectory;
 import io.lumeo.host.LocalAttachmentController;
 import io.lumeo.host.RemoteVolume;
@@ -92,9 +93,12 @@ record AttachmentResolver(LocalServiceContext context) {
               ? new VolumeSource("", isReadOnly)
               : new AttachmentService(context, null).source(system, volume, isReadOnly);
     }
+    var id =
+        directory.isPresent() && gateway.isEmpty()
+            ? DeviceAttacher.SYSTEM.idOf(volume.uuid(), directory.get())
+            : volume.uuid();
     var attachment =
-        Attachment.of(
-            volume.uuid(), volume.storedName(), found.snapshot(), directory, purpose, source);
+        Attachment.of(id, volume.storedName(), found.snapshot(), directory, purpose, source);
     var path =
         directory.isPresent()
             ? Objects.requireNonNullElse(found.snapshot(), volume.name())
@@ -172,9 +176,18 @@ record AttachmentResolver(LocalServiceContext context) {
   ///
   /// @param name what was searched, for messages
   /// @param uuid of the volume, if its system had to be asked
-  record Match(String name, Optional<String> uuid, Optional<AttachmentStatus> status) {
+  /// @param pool the directory of that system, if it is a pool
+  record Match(
+      String name, Optional<String> uuid, Optional<Path> pool, Optional<AttachmentStatus> status) {
     Match(String name, Optional<AttachmentStatus> status) {
-      this(name, Optional.empty(), status);
+      this(name, Optional.empty(), Optional.empty(), status);
+    }
+
+    /// The ID that an attachment of the volume would have.
+    String attachmentId() throws IOException {
+      return pool.isPresent()
+          ? DeviceAttacher.SYSTEM.idOf(uuid.orElseThrow(), pool.get())
+          : uuid.orElseThrow();
     }
   }
 
@@ -206,7 +219,7 @@ record AttachmentResolver(LocalServiceContext context) {
     var candidates =
         all.stream().filter(it -> directory.filter(it.attachment()::isFrom).isPresent()).toList();
     var named = byName(candidates, address.path()).or(byPath::status);
-    var gateway = directory.flatMap(GatewayDirectory::at);
+    var gateway = directory.filter(_ -> named.isEmpty()).flatMap(GatewayDirectory::at);
     if (named.isPresent() || (gateway.isPresent() && !gateway.get().hasCredentials())) {
       return new Match(address.path(), named);
     }
@@ -217,7 +230,8 @@ record AttachmentResolver(LocalServiceContext context) {
     return new Match(
         Attachment.displayName(found.volume().storedName(), found.snapshot()),
         Optional.of(uuid),
-        scope.stream().filter(it -> it.attachment().id().equals(uuid)).findFirst());
+        directory.filter(_ -> gateway.isEmpty()),
+        scope.stream().filter(it -> it.attachment().volumeUuid().equals(uuid)).findFirst());
   }
 
   /// Prefers a volume to a snapshot of the same name.

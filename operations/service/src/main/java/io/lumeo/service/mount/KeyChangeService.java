@@ -163,7 +163,7 @@ public record KeyChangeService(LocalServiceContext context) {
             }
             var header = editor.header();
             LuksKeyRegistry.SYSTEM.remember(header, newKey.name());
-            PersistentMounts.SYSTEM.setKeyFile(attachment.id(), newKey.name());
+            PersistentMounts.SYSTEM.setKeyFile(attachment, newKey.name());
             if (isAttached) {
               DEVICES.encryption(attachment).useKey(header, newKey);
             }

@@ -144,6 +144,27 @@ public record MountService(
               return resolve(address, Attachment.Purpose.MOUNT, options.readOnly())
                   .withKey(options.keyFile());
             });
+    try {
+      return mountResolved(target, options);
+    } catch (StorageException.Busy | StorageException.AlreadyExists e) {
+      if (!hasLostIdToCopy(target)) {
+        throw e;
+      }
+      return mount(address, options);
+    }
+  }
+
+  /// Whether the volume of a copy of its pool has been attached meanwhile, as at boot.
+  private static boolean hasLostIdToCopy(Target target) throws IOException {
+    var pool = target.directory().filter(it -> GatewayDirectory.at(it).isEmpty());
+    return pool.isPresent()
+        && !DeviceAttacher.SYSTEM
+            .idOf(target.attachment().volumeUuid(), pool.get())
+            .equals(target.attachment().id());
+  }
+
+  private MountResult mountResolved(Target target, MountOptions options)
+      throws StorageSystemException, IOException {
     var attachment = target.attachment();
     var mountPoint = VolumeMounter.canonical(options.mountPoint());
     if (Files.exists(mountPoint, LinkOption.NOFOLLOW_LINKS) && !Files.isDirectory(mountPoint)) {
@@ -217,8 +238,8 @@ public record MountService(
   /// Unmounts a volume everywhere and detaches it, whichever command or plug-in has attached it.
   ///
   /// @param what an address, a mount point or a device
-  /// @param force whether to discard cached writes if the volume's server is not running, or to
-  ///   take it from a guest or another machine
+  /// @param force whether to discard cached writes if the volume's storage does not respond, or to
+  ///   take it from a guest or another machine. Needs confirmation
   /// @param persistent whether to remove its line from fstab, even if it is not mounted
   /// @throws StorageSystemException if the address cannot be resolved
   /// @throws IOException if the caller is not root, or the volume is busy or not attached
@@ -230,7 +251,7 @@ public record MountService(
     if (status == null && entry == null) {
       if (match.uuid().isPresent() && TrustedDirectory.callerIsRoot() && !context.dryRun()) {
         // A plain umount or an interrupted command may have left a holder without a device.
-        DeviceAttacher.SYSTEM.removeIfIncomplete(match.uuid().get());
+        DeviceAttacher.SYSTEM.removeIfIncomplete(match.attachmentId());
       }
       if (match.uuid().isPresent() && !holdersOf(what).active().isEmpty()) {
         return detachClient(what, null, force);
@@ -249,11 +270,18 @@ public record MountService(
     }
     if (!context.dryRun()) {
       VolumeMounter.requireRoot();
+      if (force && status != null) {
+        context.confirm(
+            status.description()
+                + "; unless it can be flushed, its unwritten data will be lost and its users will get I/O errors");
+      }
       if (entry != null) {
         PersistentMounts.SYSTEM.remove(entry.target());
       }
-      if (status != null) {
-        VolumeMounter.unmount(status.attachment().id(), force);
+      if (status != null && force) {
+        VolumeMounter.forceUnmount(status, context::warn);
+      } else if (status != null) {
+        VolumeMounter.unmount(status.attachment().id(), false);
       }
     }
     return status != null
@@ -274,6 +302,10 @@ public record MountService(
       throws StorageSystemException, IOException {
     if (!force) {
       holdersOf(volume).requireUnused(volume);
+    } else {
+      context.confirm(
+          "'%s' will be taken from %s, which will get I/O errors and lose its unwritten data"
+              .formatted(volume, Objects.requireNonNullElse(client, "its holder")));
     }
     var result =
         new HolderService(context).detach(VolumeLookup.any(StorageAddress.parse(volume)), client);
@@ -318,7 +350,7 @@ public record MountService(
     var mountPoint =
         match.status().stream().flatMap(status -> status.mountPoints().stream()).findFirst();
     return mountPoint.isEmpty() && match.uuid().isPresent()
-        ? PersistentMounts.SYSTEM.of(match.uuid().get())
+        ? PersistentMounts.SYSTEM.of(match.uuid().get(), match.pool())
         : PersistentMounts.SYSTEM.at(
             mountPoint.orElse(VolumeMounter.canonical(Path.of(what)).toString()));
   }
@@ -404,7 +436,7 @@ public record MountService(
     context.confirm(warning);
     var server = PoolServerClient.find(directory);
     if (server.isPresent() && GatewayDirectory.at(directory).isEmpty()) {
-      server.get().open(attachment.id()).close(); // fails if another user serves the socket
+      server.get().open(attachment.volumeUuid()).close(); // fails if another user serves the socket
     }
   }
 

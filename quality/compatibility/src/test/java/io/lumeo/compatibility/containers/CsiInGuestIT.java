@@ -89,7 +89,7 @@ class CsiInGuestIT {
         await test -e /run/pool/server.json
         driver --dir /run/pool
         """);
-    var volume = publishAndGrow("/dev/nbd0");
+    var volume = publishAndGrow("/dev/nbd1000");
 
     // As when a container runtime kills the driver's control group.
     shell(
@@ -104,7 +104,7 @@ class CsiInGuestIT {
         wait $writer
         """);
     release(volume);
-    shell("test ! -e /sys/block/nbd0/pid");
+    shell("test ! -e /sys/block/nbd1000/pid");
   }
 
   private String publishAndGrow(String device) throws IOException {

@@ -59,7 +59,7 @@ class RemoteMountIT {
   @AfterEach
   void disconnect() {
     try {
-      sh("for it in one two; do ! findmnt $it || client volume umount ./$it --force; done");
+      sh("for it in one two; do ! findmnt $it || client volume umount ./$it --force --yes; done");
     } finally {
       if (server != null) {
         server.close();
@@ -179,12 +179,12 @@ class RemoteMountIT {
         """
         refused 'attached by' server pool set --read-only
         refused 'attached by .*--force' server volume detach v
-        refused 'select one with --client' server volume detach v --force
+        refused 'select one with --client' server volume detach v --force --yes
 
         # No new connection is possible, but that of the proxy works.
         echo unflushed >one/g; mv web away
         client volume umount ./one
-        server volume detach v --force --client web
+        server volume detach v --force --yes --client web
 
         server volume mount v one
         grep -x unflushed one/g

@@ -24,6 +24,22 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("host")
 @Tag("service")
 class MountByNbdClientIT {
+  /// Stops the server under more writes than the kernel's queue and the socket hold. `$load`
+  /// verifies them at its end.
+  private static final String FILL_QUEUE =
+      """
+      job='--name=full --thread --directory=/mnt/vol0 --size=32M --bs=32k --rw=randwrite --direct=1
+        --ioengine=libaio --iodepth=256 --verify=crc32c --output=/run/full.log'
+      written() { awk '{ print $7 }' /sys/block/nbd1000/stat; }
+      fio $job --create_only=1; sync
+      start=$(written)
+      fio $job & load=$!
+      until [ "$(written)" -gt $((start + 2048)) ]; do kill -0 $load; done
+      kill -STOP "$(cat /run/up.pid)"
+      until [ "$(awk '{ print $9 }' /sys/block/nbd1000/stat)" -ge 8 ]; do kill -0 $load; sleep 0.1; done
+      cat /sys/block/nbd1000/inflight
+      """;
+
   private UserModeLinuxGuest guest;
 
   @TempDir private Path scratch;
@@ -102,6 +118,35 @@ class MountByNbdClientIT {
     growAndRestart();
   }
 
+  /// As in Harvester's issue 10708, LVM would hang on the device.
+  @Test
+  void swapAndAHungServerAreDiagnosedAndForceNeedsNoServer() {
+    serve(UserModeLinuxGuest::boot);
+    lumeo("volume mount vol0 /mnt/vol0 --fs ext4");
+    guest
+        .shell(
+            """
+            cd /run; export PATH=/run:$PATH; set -x
+            mount --bind /run/lvm-system /etc/lvm
+            sed -i /filter/d /etc/lvm/lvm.conf
+            vgcreate vg /dev/ubd?
+            head -c 1M /dev/zero >'/mnt/vol0/my swap'; mkswap '/mnt/vol0/my swap'; swapon '/mnt/vol0/my swap'
+            %s
+            lumeo status | grep -w vg
+            if lumeo doctor >report; then exit 1; fi
+            cat report
+            grep 'CRITICAL.*vol0' report; grep "swapoff '/mnt/vol0/my swap'" report
+            tr -s ' \\n' ' ' <report | grep 'is waiting: the server at /run/pool/nbd.sock does not answer'
+            vgs --config "devices/global_filter=$(grep -o '."r|.*' report)" vg
+            lumeo volume umount /mnt/vol0 --force --yes
+            if wait $load; then exit 1; fi
+            [ "$(grep -c /mnt/vol0 /proc/mounts)" = 0 ]
+            """
+                .formatted(FILL_QUEUE),
+            TestTimeouts.LONG_JOB)
+        .expectSuccess();
+  }
+
   @Test
   @Nightly
   void busyVolumeGrowsAndSurvivesItsServerOnAnOlderKernel() {
@@ -168,10 +213,10 @@ class MountByNbdClientIT {
 
     guest
         .shell(
-            "unshare --mount sh -ec 'mount -t tmpfs none /run/lumeo-attachments; /run/lumeo volume detach vol0 --force --dir /run/pool'")
+            "unshare --mount sh -ec 'mount -t tmpfs none /run/lumeo-attachments; /run/lumeo volume detach vol0 --force --yes --dir /run/pool'")
         .expectSuccess();
 
-    assertThat(guest.shell("dd if=/dev/nbd0 of=/dev/null count=1 iflag=direct").stderr())
+    assertThat(guest.shell("dd if=/dev/nbd1000 of=/dev/null count=1 iflag=direct").stderr())
         .contains("Input/output error");
     lumeo("volume umount vol0");
   }
@@ -195,9 +240,15 @@ class MountByNbdClientIT {
         sh up
         echo 'by nbd' >/mnt/vol0/note
         """);
+    guest
+        .shell(
+            FILL_QUEUE
+                + "kill -KILL $(cat /run/up.pid); sh /run/up; wait $load || { cat /run/full.log; exit 1; }",
+            TestTimeouts.LONG_JOB)
+        .expectSuccess();
     lumeo("volume umount vol0");
     guest
-        .shell("! grep /mnt/vol0 /proc/mounts | grep nbd; test ! -e /sys/block/nbd0/pid")
+        .shell("! grep /mnt/vol0 /proc/mounts | grep nbd; test ! -e /sys/block/nbd1000/pid")
         .expectSuccess();
 
     lumeo("volume mount vol0 /mnt/vol0");
@@ -208,13 +259,13 @@ class MountByNbdClientIT {
         .shell(
             """
             umount /mnt/vol0
-            nbd-client -d /dev/nbd0
-            nbd-client -unix /run/pool/nbd.sock -N vol0 /dev/nbd0
+            nbd-client -d /dev/nbd1000
+            nbd-client -unix /run/pool/nbd.sock -N vol0 /dev/nbd1000
             """)
         .expectSuccess();
     // "Not found", unless the plain umount has not released the attachment yet.
     assertThat(guest.shell("/run/lumeo volume umount vol0 --dir /run/pool").exit()).isIn(0, 3);
-    guest.shell("test -e /sys/block/nbd0/pid && nbd-client -d /dev/nbd0").expectSuccess();
+    guest.shell("test -e /sys/block/nbd1000/pid && nbd-client -d /dev/nbd1000").expectSuccess();
   }
 
   @Test
@@ -247,7 +298,7 @@ class MountByNbdClientIT {
             lumeo volume mount secret /mnt/vol0 --key-file away
             grep kept /mnt/vol0/note
             lumeo volume umount secret
-            [ ! -e /sys/block/dm-0 ] && [ ! -e /sys/block/nbd0/pid ]
+            [ ! -e /sys/block/dm-0 ] && [ ! -e /sys/block/nbd1000/pid ]
             """)
         .expectSuccess();
   }

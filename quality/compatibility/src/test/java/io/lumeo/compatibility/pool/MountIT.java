@@ -236,7 +236,7 @@ class MountIT {
       other.kill();
       assertThat(other.run("volume", "umount", "vol0").expectExit(7).stderr())
           .contains("start its server, or discard unwritten data with --force");
-      other.umount("vol0", "--force");
+      other.umount("vol0", "--force", "--yes");
     }
     assertThat(leftOnTheMachine()).isEmpty();
   }

@@ -63,7 +63,7 @@ class MountedVolumeFaultsIT {
   void unmount() {
     for (var directory : List.of("./mnt", "./old")) {
       if (!sh("findmnt %s || true".formatted(directory)).isEmpty()) {
-        lumeo("volume umount %s --force".formatted(directory));
+        lumeo("volume umount %s --force --yes".formatted(directory));
       }
     }
     server.close();
@@ -185,6 +185,48 @@ class MountedVolumeFaultsIT {
     changes.forEach(change -> expectExit(7, change));
   }
 
+  @Test
+  void copyOfAPoolIsMountedBesideItsOriginal() throws IOException {
+    sh("echo original >mnt/f; sync -f mnt");
+    server.stop();
+    sh("cp -a pool copy");
+    server = server.restart();
+    try (var copy = LumeoUpProcess.in(scratch.resolve("copy"))) {
+      copy.mount("v", scratch.resolve("old"));
+      sh("grep -x original old/f; echo copy >old/f; grep -x original mnt/f");
+      assertThat(lumeo("volume list")).contains(scratch + "/mnt").doesNotContain(scratch + "/old");
+      lumeo("volume umount v");
+      copy.run("volume", "trim", "v").expectSuccess();
+      copy.run("snapshot", "create", "v", "s").expectSuccess();
+      copy.umount("v");
+      copy.mount("v@s", scratch.resolve("old"));
+      sh("grep -x copy old/f");
+      copy.umount("v@s");
+    }
+  }
+
+  @Test
+  void hungContainerIsDiagnosedAndFreedByForce() throws IOException {
+    var script =
+        "mkdir data; mount --bind mnt data; echo ready; while dd if=/dev/zero of=data/f count=1 conv=fsync status=none; do :; done; echo freed; exec sleep infinity";
+    try (var container =
+        ExternalTool.of(PrivateMountNamespace.keeping(scratch))
+            .start("env", "-C", scratch, "sh", "-ec", script)) {
+      container.await(() -> container.output().contains("ready"));
+      server.kill();
+
+      assertThat(expectExit(14, "doctor")).containsOnlyOnce("--force").contains("is waiting");
+      assertThat(sh("cd /; unset LUMEO_DIR; lumeo doctor || true")).contains("is waiting");
+      assertThat(lumeo("volume list")).contains("waiting");
+      assertThat(lumeo("pool list")).contains("is waiting: no server");
+      assertThat(expectExit(7, "volume umount v")).contains("--force");
+      assertThat(server.run("volume", "umount", "v", "--force").stderr())
+          .contains("confirmation required");
+      assertThat(lumeo("volume umount v --force --yes")).contains("all its I/O fails");
+      container.await(() -> container.output().contains("freed"));
+    }
+  }
+
   /// The rollback cannot see the attachment, as on another host.
   @Test
   void clientThatReconnectsAfterARollbackGetsErrors() throws IOException {
@@ -192,7 +234,7 @@ class MountedVolumeFaultsIT {
     server.stop();
     sh(
         PrivateMountNamespace.shellPrefix()
-            + " sh -ec 'mount -t tmpfs none /run/lumeo-attachments; lumeo snapshot rollback v@s -y && exit 1; lumeo volume detach v --force; lumeo snapshot rollback v@s -y'");
+            + " sh -ec 'mount -t tmpfs none /run/lumeo-attachments; lumeo snapshot rollback v@s -y && exit 1; lumeo volume detach v --force --yes; lumeo snapshot rollback v@s -y'");
     server = server.restart();
 
     assertThat(
@@ -240,7 +282,7 @@ class MountedVolumeFaultsIT {
     server = server.restart();
 
     assertThat(expectExit(7, "snapshot rollback vol0@s -y")).contains("(guest)");
-    lumeo("volume detach vol0 --force");
+    lumeo("volume detach vol0 --force --yes");
     lumeo("snapshot rollback vol0@s -y");
   }
 

@@ -195,7 +195,7 @@ class RemoteAccessIT {
       server.kill();
       startServer();
       assertThat(lumeo("volume", "show", "vol0").stdout()).contains("one@").doesNotContain("two@");
-      assertThat(lumeo("volume", "detach", "vol0", "--force").expectSuccess().stderr())
+      assertThat(lumeo("volume", "detach", "vol0", "--force", "--yes").expectSuccess().stderr())
           .contains("--unblock");
       var successor = two.boot("guest", disk);
       successor.shell("echo newer | dd of=/dev/vda conv=fsync");

@@ -71,7 +71,7 @@ class VolumeHoldersIT {
         }
       }
 
-      lumeo("volume detach vol0 --force").expectSuccess();
+      lumeo("volume detach vol0 --force --yes").expectSuccess();
       try (var successor = new Guest("reconnect/vol0")) {
         assertThat(successor.write(3)).isTrue();
       }
@@ -84,7 +84,7 @@ class VolumeHoldersIT {
     ExternalTool.named("qemu-io")
         .run("-f", "raw", "-c", "read -P 3 0 4k", uri("vol0"))
         .expectSuccess();
-    assertThat(lumeo("volume detach vol0 --force").exit()).isEqualTo(3);
+    assertThat(lumeo("volume detach vol0 --force --yes").exit()).isEqualTo(3);
     assertThat(lumeo("audit list").stdout()).contains("volume.holders", "volume.detach");
   }
 
@@ -146,7 +146,7 @@ class VolumeHoldersIT {
             .hasMessageContaining("is served by user root");
       }
     } finally {
-      lumeo("volume detach --force " + device).expectSuccess();
+      lumeo("volume detach --force --yes " + device).expectSuccess();
     }
   }
 
@@ -170,7 +170,7 @@ class VolumeHoldersIT {
         assertThat(reader.awaitEnd()).as(reader::output).isZero();
       }
     } finally {
-      lumeo("volume detach --force " + device).expectSuccess();
+      lumeo("volume detach --force --yes " + device).expectSuccess();
     }
   }
 

@@ -7,11 +7,11 @@ import java.io.IOException;
 import java.nio.channels.SocketChannel;
 import org.junit.jupiter.api.Test;
 
-class TcpKeepaliveTunerTest {
+class ForeignSocketsTest {
   @Test
   void changesTheSocketsOfAProcess() throws IOException {
     try (var socket = SocketChannel.open()) {
-      TcpKeepaliveTuner.apply(ProcessHandle.current().pid(), 77);
+      ForeignSockets.setKeepalive(ProcessHandle.current().pid(), 77);
 
       // This module does not read jdk.net, which has the constants.
       var idle =
@@ -25,7 +25,7 @@ class TcpKeepaliveTunerTest {
 
   @Test
   void missingProcessIsReported() {
-    assertThatThrownBy(() -> TcpKeepaliveTuner.apply(Integer.MAX_VALUE, 1))
+    assertThatThrownBy(() -> ForeignSockets.setKeepalive(Integer.MAX_VALUE, 1))
         .hasMessageContaining("cannot access the sockets");
   }
 }
