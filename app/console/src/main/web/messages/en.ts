@@ -602,6 +602,8 @@ export const en = {
     newBlocks: 'New blocks',
     zeroed: 'zeroed',
     notZeroed: 'not zeroed',
+    diskSpace: 'Disk space',
+    spaceReserved: 'reserved',
     whenFull: 'When full',
     writesFail: 'writes fail immediately',
     writesWait: 'writes wait for space',

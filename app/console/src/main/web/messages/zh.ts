@@ -597,6 +597,8 @@ export const zh: Messages = {
     newBlocks: '新数据块',
     zeroed: '清零',
     notZeroed: '不清零',
+    diskSpace: '磁盘空间',
+    spaceReserved: '已预留',
     whenFull: '写满时',
     writesFail: '写入立即失败',
     writesWait: '写入等待空间',

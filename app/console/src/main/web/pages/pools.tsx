@@ -142,6 +142,7 @@ function Details({ pool }: { pool: Located<Pool> }) {
             <Fact name={t.pools.discards}>{pool.options.discards}</Fact>
             <Fact name={t.pools.newBlocks}>{pool.options.zeroNewBlocks ? t.pools.zeroed : t.pools.notZeroed}</Fact>
             <Fact name={t.pools.whenFull}>{pool.options.errorIfNoSpace ? t.pools.writesFail : t.pools.writesWait}</Fact>
+            {pool.options.reserveSpace === true && <Fact name={t.pools.diskSpace}>{t.pools.spaceReserved}</Fact>}
           </>
         )}
         <Fact name="UUID">{pool.uuid}</Fact>

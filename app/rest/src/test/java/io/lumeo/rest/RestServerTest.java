@@ -235,7 +235,8 @@ class RestServerTest extends RestServerTestBase {
     assertThat(changed.options())
         .as("read-only from the next opening on")
         .isEqualTo(
-            new Pool.Options("ignore", false, true, 1L << 20, false, 5L, 1L << 20, 4 * GIB, 30L));
+            new Pool.Options(
+                "ignore", false, true, 1L << 20, false, 5L, 1L << 20, 4 * GIB, 30L, false));
     assertProblem(
         send("PATCH", pool, "{\"autoExtendMaximumBytes\":%d}".formatted(2 * GIB - 1)),
         400,

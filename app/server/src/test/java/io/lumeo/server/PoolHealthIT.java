@@ -51,6 +51,7 @@ class PoolHealthIT {
       assertThat(directory.resolve("state/audit.reserve")).hasSize(8L * MIB);
       assertThat(lumeo("doctor")).doesNotContain("disk");
 
+      lumeo("pool set --no-space-timeout 1");
       var other = directory.resolve("other");
       Files.write(other, new byte[(int) directory.toFile().getUsableSpace() - 3 * MIB]);
       assertThat(doctor())
@@ -67,7 +68,7 @@ class PoolHealthIT {
 
       Files.delete(other);
       server.write("vol0", 0, 8);
-      lumeo("doctor");
+      await().untilAsserted(() -> lumeo("doctor"));
       server.awaitNotification("Pool", "resolved");
     }
   }

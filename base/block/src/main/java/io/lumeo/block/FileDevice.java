@@ -11,6 +11,7 @@ import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// A [BlockDevice] backed by a regular file or a block device of the host.
@@ -60,6 +61,9 @@ public final class FileDevice implements BlockDevice {
 
   /// The error of a failed flush, if any; guarded by [#flushLock].
   private @Nullable IOException flushFailure;
+
+  /// Set before [#flushFailure], for which there may be no memory; guarded by [#flushLock].
+  private boolean hasLostWrites;
 
   // Cleared once the host reports an operation as unsupported, so that it is not tried again.
   private volatile boolean supportsPunchHole = true;
@@ -113,6 +117,18 @@ public final class FileDevice implements BlockDevice {
   /// @throws StorageException.AlreadyExists if `path` exists
   /// @throws StorageException.InvalidArgument if the size is negative
   public static FileDevice create(Path path, long sizeBytes) throws IOException {
+    return createPrepared(path, sizeBytes, _ -> {});
+  }
+
+  /// Creates a file as [#create(Path, long)] does, [without copy-on-write][#disableCopyOnWrite].
+  ///
+  /// @throws IOException if it exists or cannot be created
+  public static FileDevice createForOverwrites(Path path, long sizeBytes) throws IOException {
+    return createPrepared(path, sizeBytes, FileDevice::disableCopyOnWrite);
+  }
+
+  private static FileDevice createPrepared(
+      Path path, long sizeBytes, Consumer<FileDevice> whileEmpty) throws IOException {
     if (sizeBytes < 0) {
       throw new StorageException.InvalidArgument(
           "cannot create a file of %d bytes; the size must be 0 or more".formatted(sizeBytes));
@@ -123,6 +139,7 @@ public final class FileDevice implements BlockDevice {
                 path, LinuxSyscalls.O_RDWR | LinuxSyscalls.O_CREAT | LinuxSyscalls.O_EXCL),
             AccessMode.READ_WRITE);
     try {
+      whileEmpty.accept(device);
       device.extend(sizeBytes);
       syncDirectoryOf(path);
       return device;
@@ -191,6 +208,14 @@ public final class FileDevice implements BlockDevice {
               .formatted(descriptor.path(), Errno.describe((int) -end)));
     }
     return end;
+  }
+
+  /// Asks Btrfs to overwrite this file in place, as `chattr +C` does, so that overwrites need no
+  /// space. Btrfs then keeps no checksums of it. Does nothing unless the file is empty.
+  public void disableCopyOnWrite() {
+    if (regular && sizeBytes == 0) {
+      var _ = descriptor.disableCopyOnWrite(); // other file systems refuse or ignore the flag
+    }
   }
 
   /// The path it was opened with.
@@ -403,6 +428,7 @@ public final class FileDevice implements BlockDevice {
       checkNoFailedFlush();
       int result = descriptor.sync();
       if (result < 0) {
+        hasLostWrites = !descriptor.isClosed();
         throw recordFlushFailure(failure("flush", 0, sizeBytes, result));
       }
     } finally {
@@ -438,7 +464,8 @@ public final class FileDevice implements BlockDevice {
   }
 
   private void checkNoFailedFlush() throws StorageException.Failed {
-    var lost = flushFailure;
+    var lost =
+        flushFailure == null && hasLostWrites ? new IOException("fdatasync failed") : flushFailure;
     if (lost != null) {
       throw new StorageException.Failed(
           "%s lost writes in an earlier failed flush; check the disk, then reopen the device"

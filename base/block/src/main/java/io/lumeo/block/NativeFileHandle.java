@@ -203,6 +203,14 @@ class NativeFileHandle {
     }
   }
 
+  int disableCopyOnWrite() {
+    try {
+      return begin() ? LinuxSyscalls.disableCopyOnWrite(fd) : -Errno.EBADF;
+    } finally {
+      end();
+    }
+  }
+
   int syncFileSystem() {
     try {
       return begin() ? LinuxSyscalls.syncfs(fd) : -Errno.EBADF;

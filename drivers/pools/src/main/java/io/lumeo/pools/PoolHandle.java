@@ -151,6 +151,7 @@ public class PoolHandle implements Closeable {
         options.errorIfNoSpace(),
         options.noSpaceTimeout().toSeconds(),
         options.commitPeriod().toSeconds(),
+        options.reserveSpace(),
         extension == null ? null : extension.step().bytesAt(status.dataTotalBytes()),
         extension == null ? null : extension.limitBytes(),
         percentages == null ? null : percentages.thresholdPercent(),
@@ -173,18 +174,25 @@ public class PoolHandle implements Closeable {
     long maxDataBytes = extension == null ? 0 : extension.maximumBytes();
     long maxMetadataBytes = extension == null ? 0 : ThinVolumeManager.maxMetadataBytes();
     var errors = volumes.damage().errors().counts();
+    var data = volumes.dataHostSpace();
+    var metadata = volumes.metadataHostSpace();
+    if (volumes.isDiskFull()) {
+      if (freeBytes(data) <= freeBytes(metadata)
+          || data.map(BlockDevice.HostSpace::device)
+              .equals(metadata.map(BlockDevice.HostSpace::device))) {
+        data = data.map(disk -> exhausted(disk, volumes.status().dataUsedBytes()));
+      } else {
+        metadata = metadata.map(disk -> exhausted(disk, volumes.status().metadataUsedBytes()));
+      }
+    }
     return new PoolSummary(
         file.endsWith(".meta") ? file.substring(0, file.lastIndexOf('.')) : file,
         volumes.uuid().toString(),
         volumes.changeCount(),
         volumes.status(),
         volumes.options(),
-        volumes
-            .dataHostSpace()
-            .map(disk -> backingFile(volumes.files().data(), disk, maxDataBytes))
-            .orElse(null),
-        volumes
-            .metadataHostSpace()
+        data.map(disk -> backingFile(volumes.files().data(), disk, maxDataBytes)).orElse(null),
+        metadata
             .map(disk -> backingFile(volumes.files().metadata(), disk, maxMetadataBytes))
             .orElse(null),
         new Pool.IoErrors(errors.reads(), errors.writes(), errors.flushes(), errors.last()));
@@ -209,6 +217,17 @@ public class PoolHandle implements Closeable {
           .forEach(range -> damage.add(new VolumeDamage(range, null)));
     }
     return damage;
+  }
+
+  private static long freeBytes(Optional<BlockDevice.HostSpace> disk) {
+    return disk.map(BlockDevice.HostSpace::freeBytes).orElse(Long.MAX_VALUE);
+  }
+
+  /// A disk that refuses writes offers no more space, whatever it reports: a quota is not in its
+  /// free space, and copy-on-write defeats preallocation.
+  private static BlockDevice.HostSpace exhausted(BlockDevice.HostSpace disk, long usedBytes) {
+    return new BlockDevice.HostSpace(
+        disk.device(), disk.sizeBytes(), 0, Math.min(disk.allocatedBytes(), usedBytes));
   }
 
   private static BackingFile backingFile(Path path, BlockDevice.HostSpace disk, long maximumBytes) {

@@ -159,7 +159,8 @@ final class PoolInventoryMapper {
         options.noSpaceTimeout().toSeconds(),
         extension == null ? 0 : extension.step().bytesAt(pool.status().dataTotalBytes()),
         extension == null ? null : extension.limitBytes(),
-        options.commitPeriod().toSeconds());
+        options.commitPeriod().toSeconds(),
+        options.reserveSpace());
   }
 
   private static SpaceUsage metadata(PoolSummary pool) {

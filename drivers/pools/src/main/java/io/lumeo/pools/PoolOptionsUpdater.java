@@ -36,7 +36,8 @@ public final class PoolOptionsUpdater {
           timeout == null ? now.noSpaceTimeout() : Duration.ofSeconds(timeout),
           autoExtension(change, now.autoExtension()),
           now.metadataCacheBytes(),
-          period == null ? now.commitPeriod() : Duration.ofSeconds(period));
+          period == null ? now.commitPeriod() : Duration.ofSeconds(period),
+          requireNonNullElse(change.reserveSpace(), now.reserveSpace()));
     } catch (IllegalArgumentException | ArithmeticException e) {
       throw new StorageException.InvalidArgument(String.valueOf(e.getMessage()));
     }

@@ -473,12 +473,13 @@ final class PoolPlanner {
       @Nullable String discards, @Nullable Boolean errorIfNoSpace) {
     return new PoolAction.Configure(
         new SetPoolOptions(
-            pool.uuid(), null, discards, null, null, errorIfNoSpace, null, null, null, null));
+            pool.uuid(), null, discards, null, null, errorIfNoSpace, null, null, null, null, null));
   }
 
   private PoolAction.Configure fixedStepAction(long step, @Nullable Long maximum) {
     return new PoolAction.Configure(
-        new SetPoolOptions(pool.uuid(), null, null, null, null, null, null, step, maximum, null));
+        new SetPoolOptions(
+            pool.uuid(), null, null, null, null, null, null, step, maximum, null, null));
   }
 
   private PoolPlanBuilder setOptions(SetPoolOptions change) throws StorageSystemException {

@@ -69,6 +69,14 @@ record PoolSummary(
               .of()
               .withInstruction("stop the process that has the pool open, then run '{command}'"));
     }
+    if (status.mode() == PoolMode.OUT_OF_DATA_SPACE && status.dataFreeBytes() > 0) {
+      if (dataFile != null && dataFile.diskFreeBytes() == 0) {
+        return fullDisk(dataFile);
+      }
+      if (metadataFile != null && metadataFile.diskFreeBytes() == 0) {
+        return fullDisk(metadataFile);
+      }
+    }
     return switch (status.mode()) {
       case WRITE -> diskHealth();
       case FAIL ->
@@ -115,17 +123,21 @@ record PoolSummary(
     };
   }
 
-  /// The engine stays in its write mode on a full disk, and fails each write that needs space.
+  /// The engine stays in its write mode until a full disk has refused a write.
   private HealthStatus diskHealth() {
     if (dataFile == null
         || !dataFile.isLimitedByDisk(data())
         || dataCapacity().freeBytes() >= Math.max(MIN_DISK_FREE_BYTES, status.dataBlockBytes())) {
       return HealthStatus.ok();
     }
+    return fullDisk(dataFile);
+  }
+
+  private static HealthStatus fullDisk(BackingFile file) {
     return new HealthStatus(
         HealthStatus.State.OUT_OF_SPACE,
-        "the disk that holds %s is full, so writes that need new blocks fail"
-            .formatted(dataFile.path()));
+        "the disk that holds %s is full, so writes that need space wait or fail"
+            .formatted(file.path()));
   }
 
   /// Whether its metadata can be changed at all.

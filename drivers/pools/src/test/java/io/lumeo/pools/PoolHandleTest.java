@@ -49,7 +49,8 @@ class PoolHandleTest {
   }
 
   private ThinPoolView extension(@Nullable Long step, @Nullable Long maximum) throws IOException {
-    return set(new SetPoolOptions("", null, null, null, null, null, null, step, maximum, null));
+    return set(
+        new SetPoolOptions("", null, null, null, null, null, null, step, maximum, null, null));
   }
 
   private ThinPoolView set(SetPoolOptions options) throws IOException {
@@ -146,7 +147,7 @@ class PoolHandleTest {
     var changed =
         set(
             new SetPoolOptions(
-                "", BLOCK + 1, "nopassdown", false, false, true, 5L, MIB, 64 * MIB, 30L));
+                "", BLOCK + 1, "nopassdown", false, false, true, 5L, MIB, 64 * MIB, 30L, null));
     assertThat(changed.dataSizeBytes()).isEqualTo(32 * MIB);
     assertThat(changed.metadataSizeBytes()).isEqualTo(4 * MIB);
     assertThat(changed.lowWaterBytes()).isEqualTo(2 * BLOCK);
@@ -199,8 +200,8 @@ class PoolHandleTest {
     assertThat(extension(2 * MIB, null).autoExtendMaximumBytes()).isEqualTo(64 * MIB);
     assertThat(extension(null, 32 * MIB).autoExtendStepBytes()).isEqualTo(2 * MIB);
     assertThat(extension(0L, null).autoExtendStepBytes()).isNull();
-    assertThatThrownBy(
-            () -> set(new SetPoolOptions("", -1L, null, null, null, null, null, null, null, null)))
+    assertThatThrownBy(() ->
+            set(new SetPoolOptions("", -1L, null, null, null, null, null, null, null, null, null)))
         .isInstanceOf(StorageException.InvalidArgument.class);
   }
 

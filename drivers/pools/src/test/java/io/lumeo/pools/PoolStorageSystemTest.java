@@ -776,7 +776,7 @@ class PoolStorageSystemTest {
   void severalOptionsAreSetAtOnce() throws Exception {
     var change =
         new Change.SetPoolOptions(
-            pool.pool(), BLOCK, "ignore", false, null, null, 5L, null, null, 9L);
+            pool.pool(), BLOCK, "ignore", false, null, null, 5L, null, null, 9L, null);
     pool.apply(change);
     assertThat(pool.volumes.options().commitPeriod()).hasSeconds(9);
     assertThat(pool.system.plan(change).isEmpty()).isTrue();

@@ -1,11 +1,15 @@
 package io.lumeo.thin;
 
 import io.lumeo.block.BlockDevice;
+import io.lumeo.block.StorageException;
 import io.lumeo.persistentdata.FreedBlockSet;
+import io.lumeo.thin.DiskSpaceWaiter.DiskFullException;
+import io.lumeo.thin.DiskSpaceWaiter.WaitLimit;
 import io.lumeo.thin.metadata.PoolMetadata;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +29,9 @@ import org.jspecify.annotations.Nullable;
 /// **Batching.** Callers released by a commit often flush again immediately and just miss the next
 /// one. Two groups then alternate, and each pays for three syncs. After a metadata commit the
 /// leader therefore waits briefly.
+///
+/// **Shortages.** A sealed transaction that cannot be written for lack of space or memory is kept,
+/// as if its commit were slow. The next commit writes it again before it seals another.
 final class CommitCoordinator {
   private static final System.Logger LOG = System.getLogger(ThinPool.class.getName());
 
@@ -39,6 +46,10 @@ final class CommitCoordinator {
   /// `max_batch_time`.
   private static final Duration MAX_BATCH_DELAY = Duration.ofMillis(15);
 
+  private static final int MAX_MEMORY_RETRIES = 100;
+  private static final Duration MEMORY_RETRY_DELAY = Duration.ofMillis(100);
+
+  private final DiskSpaceWaiter disk;
   private final PoolState pool;
   private final FreeSpaceManager space;
   private final PoolClock clock;
@@ -54,6 +65,12 @@ final class CommitCoordinator {
   /// The log's position at the last seal. Guarded by the commit lock.
   private long sealedPosition;
 
+  /// The sealed transaction that a shortage has left unwritten. Set under the commit lock.
+  private volatile PoolMetadata.@Nullable SealedCommit unwritten;
+
+  /// The reason why nothing is committed any more; see [#commitChange].
+  private volatile StorageException.@Nullable OutOfSpace abandoned;
+
   private volatile boolean dataDirty;
 
   /// Null once it has run.
@@ -63,7 +80,8 @@ final class CommitCoordinator {
   private boolean scheduled;
   private boolean scheduledEarly;
 
-  CommitCoordinator(PoolState pool, FreeSpaceManager space, PoolClock clock) {
+  CommitCoordinator(PoolState pool, FreeSpaceManager space, DiskSpaceWaiter disk, PoolClock clock) {
+    this.disk = disk;
     this.pool = pool;
     this.space = space;
     this.clock = clock;
@@ -117,16 +135,27 @@ final class CommitCoordinator {
     } finally {
       pool.unlock();
     }
+    commitWithoutWaiting();
+  }
+
+  /// Commits on a timer's thread, which must not wait for its own timer. Call without locks.
+  void commitWithoutWaiting() {
     if (pool.isClosed()) {
       return;
     }
     try {
-      commit(BatchMode.IMMEDIATE); // a timer thread must not wait for its own timer
+      joinOrLead(BatchMode.IMMEDIATE);
+    } catch (DiskFullException full) {
+      disk.onRefusal(full.refusal); // which repeats the commit
+    } catch (OutOfMemoryError _) {
+      clock.schedule(MEMORY_RETRY_DELAY, this::commitWithoutWaiting);
     } catch (IOException e) {
       // Closing the pool commits, so a commit rejected just afterwards loses nothing.
       if (!pool.isClosed()) {
         LOG.log(System.Logger.Level.ERROR, "periodic pool commit failed: {0}", e.getMessage());
       }
+    } finally {
+      pool.events.deliver();
     }
   }
 
@@ -134,21 +163,44 @@ final class CommitCoordinator {
 
   /// Makes all earlier data and metadata changes durable.
   void commit() throws IOException {
-    commit(BatchMode.BATCH);
+    try {
+      makeDurable();
+    } finally {
+      pool.events.deliver();
+    }
+  }
+
+  /// Like [#commit], for a change that cannot be taken back: only a stop ends its wait for space.
+  /// Nothing is committed after that, which leaves the files as a killed process would.
+  void commitChange() throws IOException {
+    try {
+      makeDurable(WaitLimit.NONE);
+    } catch (StorageException.OutOfSpace e) {
+      if (disk.isEnabled() && pool.mode() != PoolMode.READ_ONLY) {
+        abandoned = e;
+      }
+      throw e;
+    } catch (OutOfMemoryError e) {
+      pool.fail(e); // the caller does not record the change, so no later commit may contain it
+      throw e;
+    } finally {
+      pool.events.deliver();
+    }
+  }
+
+  boolean isAbandoned() {
+    return abandoned != null;
+  }
+
+  /// Whether the last commit was stopped by a full disk.
+  boolean isStalled() {
+    return abandoned != null || (unwritten != null && disk.isFull());
   }
 
   /// Whether the leader of a commit waits for other callers.
   private enum BatchMode {
     BATCH,
     IMMEDIATE
-  }
-
-  private void commit(BatchMode batchMode) throws IOException {
-    try {
-      makeDurable(batchMode);
-    } finally {
-      pool.events.deliver();
-    }
   }
 
   /// Waits for a commit if too much metadata is dirty. The caller may hold stripe locks.
@@ -160,10 +212,30 @@ final class CommitCoordinator {
 
   /// Like [#commit], but delivers no events, so the caller may hold stripe locks.
   void makeDurable() throws IOException {
-    makeDurable(BatchMode.BATCH);
+    makeDurable(WaitLimit.AS_CONFIGURED);
   }
 
-  private void makeDurable(BatchMode batchMode) throws IOException {
+  private void makeDurable(WaitLimit limit) throws IOException {
+    for (int retries = 0; ; retries++) {
+      try {
+        var _ =
+            disk.run(
+                limit,
+                () -> {
+                  joinOrLead(BatchMode.BATCH);
+                  return true;
+                });
+        return;
+      } catch (OutOfMemoryError e) {
+        if (!disk.isEnabled() || retries == MAX_MEMORY_RETRIES) {
+          throw e;
+        }
+        clock.await(new CompletableFuture<>(), MEMORY_RETRY_DELAY);
+      }
+    }
+  }
+
+  private void joinOrLead(BatchMode batchMode) throws IOException {
     var own = new GroupCommitBatch();
     while (true) {
       var joined = next.compareAndExchange(null, own);
@@ -184,6 +256,7 @@ final class CommitCoordinator {
     pool.commitLock.lock();
     try {
       awaitBatch(group, batchMode == BatchMode.BATCH ? expectedCallers : 1);
+      commitUnwritten();
       var start = clock.now();
       var sealed = seal();
       freed = commitLocked(sealed);
@@ -193,6 +266,23 @@ final class CommitCoordinator {
     } finally {
       pool.commitLock.unlock();
       group.complete(durable);
+      if (freed != null) {
+        discardAndRelease(freed);
+      }
+    }
+  }
+
+  private void commitUnwritten() throws IOException {
+    var refusal = abandoned;
+    if (refusal != null) {
+      throw new DiskFullException(refusal);
+    }
+    if (pool.mode() == PoolMode.READ_ONLY || pool.mode() == PoolMode.FAIL) {
+      unwritten = null; // aborted with the running transaction
+    }
+    if (unwritten != null) {
+      pool.requireReadable();
+      var freed = commitLocked(unwritten);
       if (freed != null) {
         discardAndRelease(freed);
       }
@@ -227,6 +317,7 @@ final class CommitCoordinator {
 
   private @Nullable PendingDiscard commitLocked(PoolMetadata.@Nullable SealedCommit sealed)
       throws IOException {
+    boolean isWritten = false;
     try {
       if (dataDirty) {
         dataDirty = false;
@@ -238,11 +329,22 @@ final class CommitCoordinator {
         sealed.write();
         pool.log.endCommit();
       }
+      isWritten = true;
+      unwritten = null;
       return sealed == null ? null : complete(sealed);
     } catch (IOException | RuntimeException | Error e) {
-      // Includes errors such as OutOfMemoryError: no later commit contains the sealed changes.
       dataDirty = true;
-      pool.fail(e);
+      boolean isShortage =
+          e instanceof StorageException.OutOfSpace || e instanceof OutOfMemoryError;
+      if (isWritten || !isShortage || !disk.isEnabled()) {
+        unwritten = null;
+        pool.fail(e); // no later commit contains the sealed changes
+        throw e;
+      }
+      unwritten = sealed;
+      if (e instanceof StorageException.OutOfSpace refusal) {
+        throw new DiskFullException(refusal);
+      }
       throw e;
     }
   }
@@ -274,7 +376,7 @@ final class CommitCoordinator {
     try {
       sealed.complete();
       var freed = new PendingDiscard(pool.metadata(), sealed.freed());
-      if (pool.options().discard() == DiscardMode.PASSDOWN && !freed.blocks().isEmpty()) {
+      if (pool.options().punchesFreedBlocks() && !freed.blocks().isEmpty()) {
         space.beginPunching();
         return freed;
       }

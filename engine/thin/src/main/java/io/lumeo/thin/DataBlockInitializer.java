@@ -52,8 +52,11 @@ final class DataBlockInitializer {
       return;
     }
     if (canSkipZeroing(base, mapping, offset - before)) {
-      // Clients are told that a write to a mapped block needs no further space.
-      data.allocate(base, blockBytes);
+      // Clients are told that a write to a mapped block needs no further space. A full XFS refuses
+      // to allocate even a range that is reserved.
+      if (!pool.options().reserveSpace()) {
+        data.allocate(base, blockBytes);
+      }
       data.write(base + before, source);
       return;
     }

@@ -36,6 +36,7 @@ final class FreeSpaceManager {
 
   private boolean extensionScheduled;
   private boolean failFast;
+  private boolean isStopping;
 
   /// The no-space timer, while a writer is waiting.
   private PoolClock.@Nullable ScheduledTask timeout;
@@ -140,7 +141,7 @@ final class FreeSpaceManager {
         return EXTEND_DATA_FIRST;
       }
       pool.setMode(PoolMode.OUT_OF_DATA_SPACE, "no data block is free");
-      if (errorIfNoSpace()) {
+      if (errorIfNoSpace() || isStopping) {
         throw new StorageException.OutOfSpace(
             "the pool has no free data block",
             RemedyAction.EXTEND_POOL_DATA
@@ -192,13 +193,19 @@ final class FreeSpaceManager {
     }
   }
 
-  /// Fails waiting writers, now and until space is available.
-  void failWaiters() {
+  /// Fails waiting writers, now and until space is available. Requires the lock.
+  private void failWaiters() {
+    failFast = true;
+    endTimeout();
+    pool.signalChange();
+  }
+
+  /// Ends all waits, now and later.
+  void stop() {
     pool.lock();
     try {
-      failFast = true;
-      endTimeout();
-      pool.signalChange();
+      isStopping = true;
+      failWaiters();
     } finally {
       pool.unlock();
     }

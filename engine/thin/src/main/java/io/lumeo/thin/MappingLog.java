@@ -36,6 +36,7 @@ final class MappingLog {
   // Guarded by this.
   private LoggedCommit pending = committed;
   private int metadataWriters;
+  private boolean isCommitting;
 
   /// @param ring the file's content after its header, with the records that are not written yet
   private record OpenLog(MappingLogStore store, UUID cacheId, MemorySegment ring) {}
@@ -66,12 +67,19 @@ final class MappingLog {
     open = started;
   }
 
-  /// Leaves the file unused. All changes must be committed, and no other may be made meanwhile.
+  /// Leaves the file unused. All changes must be committed, and no other may be made meanwhile. If
+  /// the disk is full, logging continues.
   synchronized void stop() throws IOException {
     var stopped = open;
     open = null;
     if (stopped != null) {
-      MappingLogHeader.markUnused(stopped.store.file());
+      try {
+        MappingLogHeader.erase(stopped.store.file());
+      } catch (StorageException.OutOfSpace e) {
+        open = stopped;
+        throw e;
+      }
+      stopped.store.file().flush();
     }
   }
 
@@ -139,19 +147,22 @@ final class MappingLog {
     safe = end;
   }
 
-  /// Announces a commit with the changes before `position`, before it writes any metadata.
+  /// Announces a commit with the changes before `position`, before it writes any metadata. It may
+  /// be repeated.
   synchronized void beginCommit(MemorySegment superblock, long position) throws IOException {
     pending =
         new LoggedCommit(
             isStarted() ? LoggedCommit.hash(superblock) : committed.superblock(), position);
-    beginMetadataWrite();
+    isCommitting = true;
+    writeHeader(open);
   }
 
   /// Drops the records of a durable commit. Only then may its freed blocks be reused.
   synchronized void endCommit() throws IOException {
     committed = pending;
     safe = Math.max(safe, committed.position());
-    endMetadataWrite();
+    isCommitting = false;
+    writeHeader(open);
   }
 
   /// Announces a write, so that a replay does not take it for that of another program.
@@ -167,7 +178,10 @@ final class MappingLog {
 
   private void writeHeader(@Nullable OpenLog log) throws IOException {
     if (log != null) {
-      long version = metadataWriters > 0 ? MappingLogHeader.CHANGING : log.store.metadataVersion();
+      long version =
+          isCommitting || metadataWriters > 0
+              ? MappingLogHeader.CHANGING
+              : log.store.metadataVersion();
       new MappingLogHeader(log.cacheId, version, committed, pending).write(log.store.file());
     }
   }

@@ -44,7 +44,12 @@ record MappingLogHeader(
   }
 
   static void markUnused(BlockDevice file) throws IOException {
-    file.writeThrough(0, MemorySegment.ofArray(new byte[BYTES]));
+    erase(file);
+    file.flush();
+  }
+
+  static void erase(BlockDevice file) throws IOException {
+    file.write(0, MemorySegment.ofArray(new byte[BYTES]));
   }
 
   static void markInvalid(BlockDevice file) throws IOException {

@@ -33,11 +33,14 @@ public record MappingLogReplayer(
 
   /// Replays a pending log, and returns the number of its changes.
   ///
+  /// @throws StorageException.OutOfSpace if the disk is full; the log stays valid
   /// @throws IOException if the log is rejected, now and in any later attempt. The pool then has
   ///   all flushed writes, but may lack completed ones
   public long replay() throws IOException {
     try {
       return replay(MappingLogHeader.read(store.file()));
+    } catch (StorageException.OutOfSpace e) {
+      throw e;
     } catch (IOException e) {
       // The kernel reports a failed writeback only once.
       try (Closeable _ = () -> MappingLogHeader.markInvalid(store.file())) {
@@ -82,7 +85,7 @@ public record MappingLogReplayer(
               new LoggedCommit(LoggedCommit.hash(sealed.superblock()), end))
           .write(store.file());
       sealed.write();
-      if (options.discard() == DiscardMode.PASSDOWN) {
+      if (options.punchesFreedBlocks()) {
         CommitCoordinator.discard(sealed.freed(), data, blockBytes(pool));
       }
     }

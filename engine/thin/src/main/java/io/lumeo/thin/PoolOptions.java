@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// @param metadataCacheBytes the size limit of the cache of clean metadata blocks
 /// @param commitPeriod how long a metadata change may stay uncommitted without a flush; 1 to 300
 ///   seconds
+/// @param reserveSpace whether the whole data file stays allocated on its disk
 public record PoolOptions(
     long lowWaterBlocks,
     boolean zeroNewBlocks,
@@ -27,7 +28,8 @@ public record PoolOptions(
     Duration noSpaceTimeout,
     @Nullable AutoExtendConfig autoExtension,
     long metadataCacheBytes,
-    Duration commitPeriod) {
+    Duration commitPeriod,
+    boolean reserveSpace) {
   private static final long MAX_COMMIT_PERIOD_SECONDS = 300;
 
   /// The kernel's defaults: zeroing on, discards passed down, queue for 60 seconds when space is
@@ -42,7 +44,8 @@ public record PoolOptions(
           Duration.ofSeconds(60),
           null,
           64L << 20,
-          Duration.ofSeconds(1));
+          Duration.ofSeconds(1),
+          false);
 
   public PoolOptions {
     if (lowWaterBlocks < 0 || metadataCacheBytes < 0 || noSpaceTimeout.isNegative()) {
@@ -59,6 +62,11 @@ public record PoolOptions(
     }
   }
 
+  /// Returns whether freed blocks are discarded on the data device.
+  public boolean punchesFreedBlocks() {
+    return discard == DiscardMode.PASSDOWN && !reserveSpace;
+  }
+
   public PoolOptions withLowWaterBlocks(long blocks) {
     return new PoolOptions(
         blocks,
@@ -69,7 +77,8 @@ public record PoolOptions(
         noSpaceTimeout,
         autoExtension,
         metadataCacheBytes,
-        commitPeriod);
+        commitPeriod,
+        reserveSpace);
   }
 
   public PoolOptions withZeroNewBlocks(boolean zero) {
@@ -82,7 +91,8 @@ public record PoolOptions(
         noSpaceTimeout,
         autoExtension,
         metadataCacheBytes,
-        commitPeriod);
+        commitPeriod,
+        reserveSpace);
   }
 
   public PoolOptions withDiscard(DiscardMode mode) {
@@ -95,7 +105,8 @@ public record PoolOptions(
         noSpaceTimeout,
         autoExtension,
         metadataCacheBytes,
-        commitPeriod);
+        commitPeriod,
+        reserveSpace);
   }
 
   public PoolOptions withReadOnly(boolean only) {
@@ -108,7 +119,8 @@ public record PoolOptions(
         noSpaceTimeout,
         autoExtension,
         metadataCacheBytes,
-        commitPeriod);
+        commitPeriod,
+        reserveSpace);
   }
 
   public PoolOptions withErrorIfNoSpace(boolean error) {
@@ -121,7 +133,8 @@ public record PoolOptions(
         noSpaceTimeout,
         autoExtension,
         metadataCacheBytes,
-        commitPeriod);
+        commitPeriod,
+        reserveSpace);
   }
 
   public PoolOptions withNoSpaceTimeout(Duration timeout) {
@@ -134,7 +147,8 @@ public record PoolOptions(
         timeout,
         autoExtension,
         metadataCacheBytes,
-        commitPeriod);
+        commitPeriod,
+        reserveSpace);
   }
 
   public PoolOptions withAutoExtension(@Nullable AutoExtendConfig extension) {
@@ -147,7 +161,8 @@ public record PoolOptions(
         noSpaceTimeout,
         extension,
         metadataCacheBytes,
-        commitPeriod);
+        commitPeriod,
+        reserveSpace);
   }
 
   public PoolOptions withCommitPeriod(Duration period) {
@@ -160,7 +175,8 @@ public record PoolOptions(
         noSpaceTimeout,
         autoExtension,
         metadataCacheBytes,
-        period);
+        period,
+        reserveSpace);
   }
 
   public PoolOptions withMetadataCacheBytes(long bytes) {
@@ -173,6 +189,21 @@ public record PoolOptions(
         noSpaceTimeout,
         autoExtension,
         bytes,
-        commitPeriod);
+        commitPeriod,
+        reserveSpace);
+  }
+
+  public PoolOptions withReserveSpace(boolean reserveSpace) {
+    return new PoolOptions(
+        lowWaterBlocks,
+        zeroNewBlocks,
+        discard,
+        readOnly,
+        errorIfNoSpace,
+        noSpaceTimeout,
+        autoExtension,
+        metadataCacheBytes,
+        commitPeriod,
+        reserveSpace);
   }
 }

@@ -4,6 +4,7 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
+import io.lumeo.thin.DiskSpaceWaiter.DiskFullException;
 import io.lumeo.thin.metadata.BlockMapping;
 import io.lumeo.thin.metadata.ThinDeviceState;
 import java.io.IOException;
@@ -221,7 +222,7 @@ public final class ThinDevice implements BlockDevice {
     }
     try {
       pool.throttleDirtyMetadata();
-      while (!writeToNewBlock(offset, source, writeCheck)) {
+      while (!pool.repeatWhileDiskIsFull(() -> writeToNewBlock(offset, source, writeCheck))) {
         pool.awaitSpace(this::requireOpen);
       }
     } finally {
@@ -233,6 +234,15 @@ public final class ThinDevice implements BlockDevice {
   /// block.
   private boolean overwritePiece(long offset, MemorySegment source, WriteCheck writeCheck)
       throws IOException {
+    try {
+      return tryOverwrite(offset, source, writeCheck); // the common case allocates nothing
+    } catch (DiskFullException _) {
+      return pool.repeatWhileDiskIsFull(() -> tryOverwrite(offset, source, writeCheck));
+    }
+  }
+
+  private boolean tryOverwrite(long offset, MemorySegment source, WriteCheck writeCheck)
+      throws IOException {
     long virtualBlock = grid.block(offset);
     var stripe = stripe(virtualBlock);
     long stamp = stripe.readLock();
@@ -243,8 +253,7 @@ public final class ThinDevice implements BlockDevice {
       if (mapping == BlockMapping.HOLE) {
         return false;
       }
-      data.write(dataOffset(mapping, virtualBlock, offset), source);
-      pool.markDataDirty();
+      writeInPlace(dataOffset(mapping, virtualBlock, offset), source);
       return true;
     } catch (IOException e) {
       pool.onFailedIo(virtualBlock, mapping);
@@ -290,8 +299,7 @@ public final class ThinDevice implements BlockDevice {
       mapping = metadata.lookup(state, virtualBlock);
       boolean hole = mapping == BlockMapping.HOLE;
       if (!hole && !metadata.isShared(state, virtualBlock, mapping)) {
-        data.write(dataOffset(mapping, virtualBlock, offset), source);
-        pool.markDataDirty();
+        writeInPlace(dataOffset(mapping, virtualBlock, offset), source);
         return true;
       }
       var reservation = pool.reserve(state, hole);
@@ -300,7 +308,7 @@ public final class ThinDevice implements BlockDevice {
       }
       boolean mapped = false;
       try {
-        content.fill(reservation.dataBlock(), mapping, offset, source);
+        fill(reservation.dataBlock(), mapping, offset, source);
         pool.markDataDirty();
         mapped =
             hole
@@ -317,6 +325,26 @@ public final class ThinDevice implements BlockDevice {
       throw e;
     } finally {
       stripe.unlockWrite(stamp);
+    }
+  }
+
+  private void writeInPlace(long dataOffset, MemorySegment source) throws IOException {
+    try {
+      data.write(dataOffset, source);
+    } catch (StorageException.OutOfSpace e) {
+      pool.markDataDirty(); // a snapshot may capture the part that was written
+      throw pool.waitsOutShortages() ? new DiskFullException(e) : e;
+    }
+    pool.markDataDirty();
+  }
+
+  private void fill(long newBlock, long mapping, long offset, MemorySegment source)
+      throws IOException {
+    try {
+      content.fill(newBlock, mapping, offset, source);
+    } catch (StorageException.OutOfSpace e) {
+      pool.punchUnused(newBlock); // the next attempt takes another block
+      throw new DiskFullException(e);
     }
   }
 
@@ -560,7 +588,7 @@ public final class ThinDevice implements BlockDevice {
   }
 
   /// Returns zeroes for the range, limited to the size of the zero buffer.
-  private static MemorySegment zeroes(long from, long to) {
+  static MemorySegment zeroes(long from, long to) {
     return ZEROES.asSlice(0, Math.min(to - from, ZEROES.byteSize()));
   }
 

@@ -4,6 +4,9 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.persistentdata.TransactionManager;
+import io.lumeo.thin.DiskSpaceWaiter.DiskFullException;
+import io.lumeo.thin.DiskSpaceWaiter.WaitLimit;
+import io.lumeo.thin.disk.PoolDisk;
 import io.lumeo.thin.metadata.BlockMapping;
 import io.lumeo.thin.metadata.DataBlockSize;
 import io.lumeo.thin.metadata.ExclusiveBlockCounter;
@@ -41,6 +44,7 @@ public final class ThinPool implements Closeable {
 
   private final PoolState state;
   private final FreeSpaceManager space;
+  private final DiskSpaceWaiter disk;
   private final CommitCoordinator commits;
   private final BlockDevice data;
   private final long dataBlockBytes;
@@ -49,7 +53,8 @@ public final class ThinPool implements Closeable {
   private ThinPool(PoolState state, PoolClock clock) {
     this.state = state;
     this.space = new FreeSpaceManager(state, clock, this::growData, this::growMetadata);
-    this.commits = new CommitCoordinator(state, space, clock);
+    this.disk = new DiskSpaceWaiter(state, clock, this::commitToEndShortage, this::hasDiskSpace);
+    this.commits = new CommitCoordinator(state, space, disk, clock);
     this.data = state.data;
     this.dataBlockBytes = state.dataBlockBytes;
     this.buffers = new BlockBufferPool(dataBlockBytes);
@@ -321,9 +326,142 @@ public final class ThinPool implements Closeable {
     state.events.deferWhile(held);
   }
 
-  /// Fails writes that wait for space, now and until space is available. Used at shutdown.
+  /// Fails writes that wait for space, now and later. Used at shutdown.
   public void failWaitingWrites() {
-    space.failWaiters();
+    space.stop();
+    disk.stop();
+  }
+
+  // A full disk
+
+  /// Makes writes and commits wait if a device is out of space, and commits if memory is. Each
+  /// device must allow a refused write to be repeated, and must not report a failed flush as a lack
+  /// of space.
+  ///
+  /// @param pauseRunner runs each pause on the waiting thread, and may release its locks meanwhile
+  public void waitOutShortages(Consumer<Runnable> pauseRunner) {
+    disk.enable(pauseRunner);
+  }
+
+  boolean waitsOutShortages() {
+    return disk.isEnabled();
+  }
+
+  /// Returns whether the disk under the pool refuses writes for lack of space.
+  public boolean isDiskFull() {
+    return disk.isFull();
+  }
+
+  /// Returns whether a commit is unfinished because the disk is full.
+  public boolean isCommitStalled() {
+    return commits.isStalled();
+  }
+
+  /// Returns whether a stop has ended the wait of [#commitChange].
+  public boolean hasAbandonedChange() {
+    return commits.isAbandoned();
+  }
+
+  /// A write that is safe to repeat after it has failed.
+  @FunctionalInterface
+  public interface RepeatableWrite {
+    /// Makes one attempt, and returns a result for the caller.
+    ///
+    /// @throws IOException if it fails
+    boolean run() throws IOException;
+  }
+
+  /// Runs a write to another file of the pool, which waits for space as a data write does.
+  ///
+  /// @throws IOException if it fails, or the wait ends first
+  public boolean writeWhenSpaceAllows(RepeatableWrite write) throws IOException {
+    return repeatWhileDiskIsFull(() -> {
+      try {
+        return write.run();
+      } catch (StorageException.OutOfSpace e) {
+        throw new DiskFullException(e);
+      }
+    });
+  }
+
+  /// See [DiskSpaceWaiter#run]. The caller must hold no stripe.
+  boolean repeatWhileDiskIsFull(RepeatableWrite write) throws IOException {
+    return disk.run(WaitLimit.AS_CONFIGURED, write);
+  }
+
+  /// Returns the disk space of a reserved block that will not be mapped.
+  void punchUnused(long dataBlock) throws IOException {
+    if (disk.isEnabled() && options().punchesFreedBlocks()) {
+      try {
+        data.discard(dataBlock * dataBlockBytes, dataBlockBytes);
+      } catch (StorageException.OutOfSpace _) {
+        // Punching can need space too. The block keeps its own until it is used.
+      }
+    }
+  }
+
+  private void commitToEndShortage() {
+    boolean helps;
+    state.lock();
+    try {
+      helps = commits.isStalled() || metadata().hasUnreleasedDataBlocks();
+    } finally {
+      state.unlock();
+    }
+    if (helps) {
+      commits.commitWithoutWaiting();
+    }
+  }
+
+  /// Writes a free block, because a file system's free space says nothing about quotas.
+  private boolean hasDiskSpace() {
+    try {
+      if (commits.isStalled()) {
+        return false;
+      }
+      writeTrialBlock();
+      return true;
+    } catch (IOException e) {
+      // The pool's mode or its error log shows any other failure.
+      return !(e instanceof StorageException.OutOfSpace);
+    }
+  }
+
+  private void writeTrialBlock() throws IOException {
+    var owner = metadata();
+    long block =
+        underMetadataLock(now -> {
+          state.requireWritable();
+          long free = state.runOrAbort(now::reserveDataBlock);
+          if (free >= 0) {
+            space.beginPunching();
+          }
+          return free;
+        });
+    if (block < 0) {
+      return;
+    }
+    try (Closeable _ = () -> punchUnused(block)) {
+      if (!options().reserveSpace()) {
+        data.allocate(block * dataBlockBytes, dataBlockBytes);
+      }
+      data.write(block * dataBlockBytes, ThinDevice.zeroes(0, dataBlockBytes));
+    } finally {
+      state.lock();
+      try {
+        owner.cancelReservation(block);
+        space.endPunching();
+        state.signalChange();
+      } finally {
+        state.unlock();
+      }
+    }
+  }
+
+  /// Returns when the discards and extensions of the data device that are in progress have
+  /// finished.
+  public void awaitDataDevice() {
+    space.awaitDataDevice();
   }
 
   // Devices
@@ -464,7 +602,7 @@ public final class ThinPool implements Closeable {
     var after = new ThinDeviceState.Settings(sizeBytes, externalOrigin);
     rollBack(target, source, displaced, device -> before.set(device.swapSettings(after)));
     try {
-      commit();
+      commitChange();
     } catch (IOException | RuntimeException e) {
       var settings = before.get();
       if (settings != null) {
@@ -785,7 +923,7 @@ public final class ThinPool implements Closeable {
       var metadata = metadata();
       long held = metadata.heldRoot();
       return new PoolStatus(
-          state.mode(),
+          mode(),
           metadata.needsCheck(),
           metadata.transactionId(),
           dataBlockBytes,
@@ -796,7 +934,7 @@ public final class ThinPool implements Closeable {
           metadata.dataBlocks(),
           held == 0 ? null : held,
           options().discard(),
-          space.errorIfNoSpace(),
+          space.errorIfNoSpace() || disk.hasTimedOut(),
           metadata.snapshotTime(),
           (long) BlockMapping.MAX_TIME - metadata.snapshotTime(),
           metadata.deviceCount());
@@ -805,9 +943,10 @@ public final class ThinPool implements Closeable {
     }
   }
 
-  /// Returns the current mode without blocking.
+  /// Returns the current mode without blocking. A full disk counts as a lack of data space.
   public PoolMode mode() {
-    return state.mode();
+    var mode = state.mode();
+    return mode == PoolMode.WRITE && disk.isFull() ? PoolMode.OUT_OF_DATA_SPACE : mode;
   }
 
   /// Returns the needs-check flag without blocking.
@@ -824,7 +963,8 @@ public final class ThinPool implements Closeable {
   ///
   /// @throws IOException if the commit fails
   public String statusLine() throws IOException {
-    if (state.mode() == PoolMode.WRITE || state.mode() == PoolMode.OUT_OF_DATA_SPACE) {
+    if (!disk.isFull()
+        && (state.mode() == PoolMode.WRITE || state.mode() == PoolMode.OUT_OF_DATA_SPACE)) {
       commit();
     }
     return status().kernelLine();
@@ -916,8 +1056,15 @@ public final class ThinPool implements Closeable {
   private void growData(long newBytes) throws IOException {
     retryWithCommits(commitsLeft -> canExtendData(newBytes, commitsLeft));
     long alignedBytes = newBytes / dataBlockBytes * dataBlockBytes;
+    if (options().reserveSpace()) {
+      PoolDisk.requireSpaceToReserve(data, alignedBytes);
+    }
     if (data.sizeBytes() < alignedBytes) {
       data.extend(alignedBytes);
+    }
+    if (options().reserveSpace()) {
+      long before = status().dataTotalBytes();
+      data.allocate(before, alignedBytes - before);
     }
     retryWithCommits(commitsLeft -> tryExtendData(newBytes, commitsLeft));
   }
@@ -1023,7 +1170,7 @@ public final class ThinPool implements Closeable {
   /// @throws StorageException.InvalidArgument if the message is unknown or has invalid arguments
   public void message(String message) throws IOException {
     ThinPoolMessage.parse(message).applyTo(this);
-    commit();
+    commitChange();
   }
 
   // Metadata updates
@@ -1173,6 +1320,15 @@ public final class ThinPool implements Closeable {
     commits.commit();
   }
 
+  /// Commits a change of the set of devices. On a full disk it waits without a timeout, because the
+  /// change cannot be taken back.
+  ///
+  /// @throws IOException if the commit fails or the pool is stopped; the next open shows whether
+  ///   the change took effect
+  public void commitChange() throws IOException {
+    commits.commitChange();
+  }
+
   /// Starts to log mappings in an unused file, so that [ThinDevice#surviveRestarts] needs no
   /// commits. The caller closes the file after [#stopLog] or [#close].
   ///
@@ -1204,7 +1360,7 @@ public final class ThinPool implements Closeable {
 
   /// Makes the changes of a device's mappings survive this process.
   void preserveMappings(ThinDeviceState device) throws IOException {
-    if (!state.log.write(device.logPosition)) {
+    if (!writeWhenSpaceAllows(() -> state.log.write(device.logPosition))) {
       commit();
     }
   }

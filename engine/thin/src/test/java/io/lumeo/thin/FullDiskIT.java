@@ -46,7 +46,8 @@ class FullDiskIT {
   }
 
   private static ThinVolumeManager.FormatOptions format(long metadataBytes) {
-    return new ThinVolumeManager.FormatOptions(BLOCK, 64 * MIB, metadataBytes, PoolOptions.DEFAULT);
+    return new ThinVolumeManager.FormatOptions(
+        BLOCK, 64 * MIB, metadataBytes, PoolOptions.DEFAULT.withErrorIfNoSpace(true));
   }
 
   @Test
@@ -67,8 +68,9 @@ class FullDiskIT {
         assertThat(mapped).isGreaterThan(2);
         device.flush();
         assertThat(volumes.details().get("v").mappedBlocks()).isEqualTo(mapped);
+        fillBut(0, directory.resolve("rest"));
         long made = fillCatalog(volumes);
-        assertThat(volumes.status().mode()).isEqualTo(PoolMode.WRITE);
+        assertThat(volumes.status().mode()).isEqualTo(PoolMode.OUT_OF_DATA_SPACE);
         assertThat(volumes.list()).hasSize((int) made + 1);
 
         Files.delete(ballast);
@@ -150,6 +152,7 @@ class FullDiskIT {
       volumes.createVolume("v", 32 * MIB, Set.of(), null, null);
       try (var device = volumes.open("v")) {
         fill(device);
+        volumes.setOptions(PoolOptions.DEFAULT); // a trial write may briefly hold the free block
         for (int round = 0; round < 20; round++) {
           device.discard(0, BLOCK);
           device.flush();
@@ -157,7 +160,7 @@ class FullDiskIT {
           device.flush();
         }
       }
-      assertThat(volumes.status().mode()).isEqualTo(PoolMode.WRITE);
+      assertThat(volumes.needsCheck()).isFalse();
     }
   }
 

@@ -48,7 +48,7 @@ class HostSpaceIT {
         .run("-t", "tmpfs", "-o", "size=" + mebibytes + "m", "lumeo-test", directory)
         .expectSuccess();
     long block = (long) blockKibibytes << 10;
-    var options = PoolOptions.DEFAULT.withZeroNewBlocks(zeroNewBlocks);
+    var options = PoolOptions.DEFAULT.withErrorIfNoSpace(true).withZeroNewBlocks(zeroNewBlocks);
     var format = new ThinVolumeManager.FormatOptions(block, 64 * MIB, 64 * 4096, options);
     try (var volumes = ThinVolumeManager.create(PoolFiles.in(directory), format)) {
       volumes.createVolume("v", 32 * MIB, Set.of(), null, null);

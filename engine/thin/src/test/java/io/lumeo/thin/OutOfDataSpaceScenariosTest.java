@@ -356,8 +356,7 @@ class OutOfDataSpaceScenariosTest {
     }
   }
 
-  /// Space that comes while the pool is about to close lets writes wait again; nothing else would
-  /// wake them.
+  /// Space that comes while the pool is about to close must not let writes wait again.
   @Test
   void aWriteThatBeginsToWaitWhileItsPoolClosesFails() throws IOException {
     try (var scenario = new ThinPoolFixture(8)) {
@@ -377,14 +376,10 @@ class OutOfDataSpaceScenariosTest {
           assertThatThrownBy(refused::join).isInstanceOf(StorageException.OutOfSpace.class);
           pool.extendData(9 * BLOCK);
           device.write(0, bytes(2, BLOCK));
-          try (var waiting = waitingWrite(scenario, device, BLOCK)) {
-            awaitParked(waiting);
-            gate.open();
-            closing.join();
-            assertThatThrownBy(waiting::join)
-                .isInstanceOf(StorageException.Failed.class)
-                .hasMessageContaining("the pool is closed");
-          }
+          assertThatThrownBy(() -> device.write(BLOCK, bytes(2, BLOCK)))
+              .isInstanceOf(StorageException.OutOfSpace.class);
+          gate.open();
+          closing.join();
         }
         slow.join();
       }

@@ -156,11 +156,12 @@ public record Pool(
       @Nullable Long noSpaceTimeoutSeconds,
       @Nullable Long autoExtendStepBytes,
       @Nullable Long autoExtendMaximumBytes,
-      @Nullable Long commitPeriodSeconds) {
+      @Nullable Long commitPeriodSeconds,
+      @Nullable Boolean reserveSpace) {
 
     /// Only the features of dm-thin.
     public Options(String discards, boolean zeroNewBlocks, boolean errorIfNoSpace) {
-      this(discards, zeroNewBlocks, errorIfNoSpace, null, null, null, null, null, null);
+      this(discards, zeroNewBlocks, errorIfNoSpace, null, null, null, null, null, null, null);
     }
   }
 

@@ -116,6 +116,7 @@ public final class CliPoolCommandFormatter implements PoolCommandFormatter {
     option(arguments, "--zero-new-blocks", options.zeroNewBlocks());
     option(arguments, "--error-if-no-space", options.errorIfNoSpace());
     option(arguments, "--no-space-timeout", options.noSpaceTimeoutSeconds());
+    option(arguments, "--reserve-space", options.reserveSpace());
     option(arguments, "--commit-period", options.commitPeriodSeconds());
     option(arguments, "--read-only", options.readOnly());
     return arguments;

@@ -53,6 +53,14 @@ public final class PoolSettingOptions {
   private @Nullable Long noSpaceTimeoutSeconds;
 
   @Option(
+      names = "--reserve-space",
+      paramLabel = "BOOL",
+      arity = "0..1",
+      fallbackValue = "true",
+      description = "Keep the whole data file allocated on its disk (initially false).")
+  private @Nullable Boolean reserveSpace;
+
+  @Option(
       names = "--commit-period",
       paramLabel = "SECONDS",
       description = "Seconds between automatic metadata commits, 1 to 300 (initially 1).")
@@ -99,7 +107,8 @@ public final class PoolSettingOptions {
         noSpaceTimeoutSeconds,
         bytes(autoExtendStep),
         bytes(autoExtendMaximum),
-        commitPeriodSeconds);
+        commitPeriodSeconds,
+        reserveSpace);
   }
 
   /// Describes the change: `low-water 1 MiB, discard ignore`.
@@ -117,6 +126,7 @@ public final class PoolSettingOptions {
         descriptions,
         "commit-period",
         commitPeriodSeconds == null ? null : commitPeriodSeconds + " s");
+    addIfSet(descriptions, "reserve-space", reserveSpace);
     addIfSet(descriptions, "auto-extend-step", autoExtendStep);
     addIfSet(descriptions, "auto-extend-max", autoExtendMaximum);
     addIfSet(descriptions, "read-only", readOnly);

@@ -52,6 +52,10 @@ public final class LinuxSyscalls {
   public static final int LOCK_NB = 4;
   public static final int LOCK_UN = 8;
 
+  private static final long FS_IOC_GETFLAGS = 0x8008_6601L;
+  private static final long FS_IOC_SETFLAGS = 0x4008_6602L;
+  private static final int FS_NOCOW_FL = 0x80_0000;
+
   private static final int RWF_DSYNC = 2;
   private static final int RWF_NOWAIT = 8;
   private static final int PR_SET_IO_FLUSHER = 57;
@@ -189,6 +193,18 @@ public final class LinuxSyscalls {
       var stat = arena.allocate(STAT_BYTES, Long.BYTES);
       int result = call(SYSCALL, SYS_FSTAT, descriptor, stat.address(), 0);
       return result < 0 ? result : stat.get(JAVA_LONG, STAT_BLOCKS_OFFSET) * STAT_BLOCK_BYTES;
+    }
+  }
+
+  /// Sets a file's `FS_NOCOW_FL`. See `ioctl_iflags(2)`.
+  public static int disableCopyOnWrite(int descriptor) {
+    try (var arena = Arena.ofConfined()) {
+      var flags = arena.allocate(JAVA_LONG);
+      int result = call(find("ioctl"), descriptor, FS_IOC_GETFLAGS, flags.address(), 0);
+      flags.set(JAVA_INT, 0, flags.get(JAVA_INT, 0) | FS_NOCOW_FL);
+      return result < 0
+          ? result
+          : call(find("ioctl"), descriptor, FS_IOC_SETFLAGS, flags.address(), 0);
     }
   }
 

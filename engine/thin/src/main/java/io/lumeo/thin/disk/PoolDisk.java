@@ -19,6 +19,9 @@ import java.util.stream.Stream;
 public final class PoolDisk implements BlockDevice {
   private static final int GATES = 64;
 
+  /// XFS needs a whole step free, even where the file has no holes.
+  private static final long RESERVE_STEP_BYTES = 16 << 20;
+
   private final DiskErrorLog errors;
   private final boolean isData;
 
@@ -120,9 +123,59 @@ public final class PoolDisk implements BlockDevice {
     overwrite(offset, lengthBytes, disk -> disk.allocate(offset, lengthBytes));
   }
 
+  /// Preallocates all holes of a file, without changing its content. Does nothing on a block
+  /// device.
+  ///
+  /// @throws IOException if the file system lacks the space, or cannot preallocate
+  public void reserveAll() throws IOException {
+    run(Operation.WRITE, 0, 0, disk -> reserveAll(disk));
+  }
+
+  /// Preallocates a file that no pool has open, as [#reserveAll()] does.
+  ///
+  /// @throws IOException if the file system lacks the space, or cannot preallocate
+  public static void reserveAll(BlockDevice file) throws IOException {
+    long sizeBytes = file.sizeBytes();
+    requireSpaceToReserve(file, sizeBytes);
+    for (long at = 0; at < sizeBytes; at += RESERVE_STEP_BYTES) {
+      file.allocate(at, Math.min(RESERVE_STEP_BYTES, sizeBytes - at));
+    }
+    if (file.hostSpace().filter(space -> space.allocatedBytes() < sizeBytes).isPresent()) {
+      throw new StorageException.Unsupported(
+          "cannot reserve the pool's space: its file system does not preallocate; use ext4, XFS or Btrfs");
+    }
+  }
+
+  /// Checks that a file of this size can be preallocated. A failed attempt would leave the disk
+  /// full.
+  ///
+  /// @throws StorageException.OutOfSpace if it cannot
+  public static void requireSpaceToReserve(BlockDevice file, long sizeBytes) throws IOException {
+    var space = file.hostSpace().orElse(null);
+    if (space != null && sizeBytes - space.allocatedBytes() > space.freeBytes()) {
+      throw new StorageException.OutOfSpace(
+          "cannot reserve %d MiB more for the pool's data: its disk has only %d MiB free; free space there, or use a smaller pool"
+              .formatted(
+                  Math.ceilDiv(sizeBytes - space.allocatedBytes(), 1 << 20),
+                  space.freeBytes() >> 20));
+    }
+  }
+
+  /// Flushes the device. A lack of space counts as a disk error here: the kernel has dropped the
+  /// writes, so waiting would not help.
   @Override
   public void flush() throws IOException {
-    run(Operation.FLUSH, 0, 0, BlockDevice::flush);
+    run(
+        Operation.FLUSH,
+        0,
+        0,
+        disk -> {
+          try {
+            disk.flush();
+          } catch (StorageException.OutOfSpace e) {
+            throw new IOException(e.getMessage(), e);
+          }
+        });
   }
 
   @Override

@@ -65,8 +65,12 @@ record MappingLogFile(FileDevice file, PoolDisk metadata, PoolDisk data)
   @Override
   public void flushAll() throws IOException {
     for (var each : all()) {
-      each.flush();
-      each.flushFileSystem();
+      try {
+        each.flush();
+        each.flushFileSystem();
+      } catch (StorageException.OutOfSpace e) {
+        throw new IOException(e.getMessage(), e); // the writes are lost, so space would not help
+      }
     }
   }
 

@@ -1,5 +1,6 @@
 package io.lumeo.thin.volume;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.thin.MappingLogReplayer;
@@ -50,8 +51,9 @@ final class MappingLogManager implements Closeable {
         catalog.removeShutdownRecord();
         long changes = new MappingLogReplayer(log, metadata, data, options).replay();
         LOG.log(Level.DEBUG, "replayed {0} changes from {1}", changes, files.mappingLog());
+      } catch (StorageException.OutOfSpace e) {
+        throw e; // its clients keep waiting for an attempt that finds space
       } catch (IOException e) {
-
         LOG.log(
             Level.WARNING,
             "cannot replay {0}: {1}. Unflushed writes may be lost, so any mounts and guests that are left from before get errors; mount or start them again",
@@ -78,7 +80,9 @@ final class MappingLogManager implements Closeable {
   }
 
   /// Stops the log before the pool changes its directory.
-  void suspend() {
+  ///
+  /// @throws StorageException.OutOfSpace if the disk is full; the log then continues
+  void suspend() throws IOException {
     try (var _ = volumes.registry.lock()) {
       isSuspended = true;
       stop();
@@ -102,12 +106,15 @@ final class MappingLogManager implements Closeable {
     }
   }
 
-  private void stop() {
-    try (var log = started) {
-      started = null;
-      if (log != null) {
-        volumes.pool.stopLog();
-      }
+  private void stop() throws IOException {
+    var log = started;
+    if (log == null) {
+      return;
+    }
+    try {
+      volumes.pool.stopLog();
+    } catch (StorageException.OutOfSpace e) {
+      throw e;
     } catch (IOException e) {
       LOG.log(
           Level.WARNING,
@@ -115,12 +122,15 @@ final class MappingLogManager implements Closeable {
           e.getMessage());
       withoutClients(volumes.catalog).forEach(volumes.catalog::setHoldersInMemory);
     }
+    started = null;
+    log.close();
   }
 
   private @Nullable MappingLogFile tryStart() throws IOException {
     MappingLogFile log = null;
     try {
       log = MappingLogFile.open(volumes.files, volumes.metadataFile, volumes.dataFile);
+      log.file().disableCopyOnWrite();
       log.file().extend(MappingLogStore.DEFAULT_BYTES);
       volumes.pool.startLog(log);
       return log;

@@ -5,6 +5,7 @@ import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.thin.ThinPool;
+import io.lumeo.thin.disk.PoolDisk;
 import io.lumeo.thin.metadata.DataBlockSize;
 import io.lumeo.thin.metadata.PoolMetadata;
 import io.lumeo.thin.metadata.Superblock;
@@ -46,6 +47,9 @@ public final class PoolCreator {
           metadata.writeZeroes(0, metadata.sizeBytes(), WriteZeroesMode.KEEP_ALLOCATED);
         } else {
           metadata.allocate(0, metadata.sizeBytes()); // a file from truncate(1) is sparse
+        }
+        if (format.options().reserveSpace()) {
+          PoolDisk.reserveAll(data);
         }
         try {
           ThinPool.format(metadata, data, format.dataBlockBytes());
@@ -94,7 +98,7 @@ public final class PoolCreator {
       throw new StorageException.InvalidArgument(
           "%s file %s does not exist; specify a size to create it".formatted(kind, path));
     }
-    var device = FileDevice.create(path, sizeBytes);
+    var device = FileDevice.createForOverwrites(path, sizeBytes);
     created.add(path);
     return device;
   }

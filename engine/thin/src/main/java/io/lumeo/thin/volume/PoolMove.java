@@ -93,7 +93,11 @@ public final class PoolMove implements Closeable {
     record.writeTo(record.target());
     hooks.afterStep();
     var metadata = mirror(volumes.metadataFile, record.stagedMetadata(), true);
-    var data = mirror(volumes.dataFile, PoolFiles.in(record.target()).data(), false);
+    var data =
+        mirror(
+            volumes.dataFile,
+            PoolFiles.in(record.target()).data(),
+            volumes.options().reserveSpace());
     volumes.pool.awaitIo(); // a block that was written before the mirror is now mapped
 
     var before = volumes.status();
@@ -202,7 +206,7 @@ public final class PoolMove implements Closeable {
   }
 
   private DiskMirror mirror(PoolDisk disk, Path path, boolean preallocates) throws IOException {
-    var file = FileDevice.create(path, disk.sizeBytes());
+    var file = FileDevice.createForOverwrites(path, disk.sizeBytes());
     mirrors.add(disk.mirrorTo(hooks.wrap(file)));
     file.lockExclusively();
     if (preallocates) {

@@ -111,7 +111,7 @@ public final class ThinVolumeManager implements Closeable {
     resizer = new VolumeResizer(pool, registry);
     comparer = new SnapshotComparer(registry);
     damage = new VolumeDamageManager(pool, registry, errors);
-    holders = new VolumeHolderTable(registry, catalog);
+    holders = new VolumeHolderTable(pool, registry, catalog);
     pool.beforeFirstCommit(catalog::removeShutdownRecord);
   }
 
@@ -250,6 +250,9 @@ public final class ThinVolumeManager implements Closeable {
       var pool = register(opened, ThinPool.open(metadata, data, effective, clock));
       if (!pool.options().readOnly()) {
         tryAllocate(metadata);
+        if (effective.reserveSpace()) {
+          tryReserve(data);
+        }
       }
       var volumes = new ThinVolumeManager(files, metadata, data, errors, pool, catalog, clock);
       volumes.registry.reconcile();
@@ -274,6 +277,7 @@ public final class ThinVolumeManager implements Closeable {
   /// afterwards.
   @Override
   public void close() throws IOException {
+    pool.failWaitingWrites(); // a change may be waiting under the lock
     try (var _ = registry.lock();
         metadataFile;
         dataFile;
@@ -348,7 +352,7 @@ public final class ThinVolumeManager implements Closeable {
   /// Returns the number of changes to names, sizes, tags, lineage or options over the pool's
   /// lifetime. Data writes do not count. Planners use it to detect stale plans.
   public long changeCount() {
-    try (var _ = registry.lock()) {
+    try (var _ = registry.lockForQuery()) {
       return catalog.changeCount();
     }
   }
@@ -360,7 +364,7 @@ public final class ThinVolumeManager implements Closeable {
 
   /// Returns the options stored in the catalog, which the next open uses by default.
   public PoolOptions storedOptions() {
-    try (var _ = registry.lock()) {
+    try (var _ = registry.lockForQuery()) {
       return catalog.options();
     }
   }
@@ -369,15 +373,26 @@ public final class ThinVolumeManager implements Closeable {
   /// takes effect at the next open.
   ///
   /// @throws StorageException.ReadOnly if the pool was opened read-only and another option changes
-  /// @throws IOException if the catalog cannot be written
+  /// @throws IOException if the catalog cannot be written, or the space cannot be reserved
   public void setOptions(PoolOptions options) throws IOException {
     try (var _ = registry.lock()) {
       var stored = catalog.options();
       if (!options.equals(stored.withReadOnly(options.readOnly()))) {
         registry.requireWritable();
       }
-      if (!options.equals(stored)) {
-        catalog.setOptions(options);
+      var before = pool.options();
+      try {
+        if (options.reserveSpace() && !stored.reserveSpace()) {
+          pool.setOptions(before.withReserveSpace(true)); // first, so that no new holes appear
+          pool.awaitDataDevice();
+          dataFile.reserveAll();
+        }
+        if (!options.equals(stored)) {
+          catalog.setOptions(options);
+        }
+      } catch (IOException e) {
+        pool.setOptions(before);
+        throw e;
       }
       pool.setOptions(options);
     }
@@ -412,6 +427,11 @@ public final class ThinVolumeManager implements Closeable {
   /// Returns the current mode without blocking.
   public PoolMode mode() {
     return pool.mode();
+  }
+
+  /// Returns whether the disk under the pool refuses writes for lack of space, without blocking.
+  public boolean isDiskFull() {
+    return pool.isDiskFull();
   }
 
   /// Returns the needs-check flag without blocking.
@@ -452,7 +472,7 @@ public final class ThinVolumeManager implements Closeable {
     pool.addListener(listener);
   }
 
-  /// Fails writes that wait for space, now and until space is available. Used at shutdown.
+  /// Fails writes that wait for space, now and later. Used at shutdown.
   public void failWaitingWrites() {
     pool.failWaitingWrites();
   }
@@ -495,8 +515,20 @@ public final class ThinVolumeManager implements Closeable {
     } catch (StorageException.OutOfSpace e) {
       LOG.log(
           System.Logger.Level.WARNING,
-          "cannot preallocate the metadata, so the pool will stop when it needs that space: {0}",
+          "cannot preallocate the metadata, so commits may have to wait for space: {0}",
           e.getMessage());
+    }
+  }
+
+  /// Reserves the space again, because a copy of the file may be sparse.
+  private static void tryReserve(PoolDisk data) {
+    try {
+      if (data.hostSpace().filter(space -> space.allocatedBytes() < data.sizeBytes()).isPresent()) {
+        data.reserveAll();
+      }
+    } catch (IOException e) {
+      LOG.log(
+          System.Logger.Level.WARNING, "writes may have to wait for space: {0}", e.getMessage());
     }
   }
 
@@ -758,7 +790,7 @@ public final class ThinVolumeManager implements Closeable {
   /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
   public Map<String, ThinDeviceDetails> details() throws IOException {
     var devices = pool.devices();
-    try (var _ = registry.lock()) {
+    try (var _ = registry.lockForQuery()) {
       var byName = HashMap.<String, ThinDeviceDetails>newHashMap(devices.size());
       for (var device : devices) {
         var name = registry.names().name(device.id());

@@ -737,6 +737,7 @@ public final class VolumeCatalog implements Closeable {
       writeTail(to, bytes);
     } catch (IOException e) {
       try {
+        reservedEnd = 0;
         to.truncate(end);
       } catch (IOException again) {
         e.addSuppressed(again);
@@ -768,12 +769,27 @@ public final class VolumeCatalog implements Closeable {
     var directory = file.toAbsolutePath().getParent();
     if (directory != null
         && Files.exists(directory)
-        && Files.getFileStore(directory).getUsableSpace() < lengthBytes + 2 * BLOCK_BYTES) {
+        && (Files.getFileStore(directory).getUsableSpace() < lengthBytes + 2 * BLOCK_BYTES
+            || !canAllocate(end + lengthBytes))) {
       var full = diskFull();
       full.initCause(cause);
       return full;
     }
     return new IOException("cannot write %s: %s".formatted(file, cause.getMessage()), cause);
+  }
+
+  /// Tries it, because the free space says nothing about quotas, and little on Btrfs.
+  private boolean canAllocate(long lengthBytes) {
+    try (var dir = TrustedDirectory.openParentOf(file);
+        Closeable _ = () -> dir.delete(temporaryName())) {
+      dir.create(temporaryName(), TrustedDirectory.READABLE).close();
+      try (var device = dir.openDevice(temporaryName(), FileDevice.AccessMode.READ_WRITE)) {
+        device.reserve(0, lengthBytes + RESERVE_BYTES);
+      }
+      return true;
+    } catch (IOException e) {
+      return !(e instanceof StorageException.OutOfSpace); // the caller reports its own failure
+    }
   }
 
   private StorageException diskFull() {
@@ -842,6 +858,7 @@ public final class VolumeCatalog implements Closeable {
     try (var dir = TrustedDirectory.openParentOf(file)) {
       var fresh = dir.create(temporaryName(), TrustedDirectory.READABLE);
       try {
+        disableCopyOnWrite(dir, temporaryName());
         writeFully(fresh, bytes, 0);
         fresh.force(true);
         dir.rename(temporaryName(), fileName());
@@ -851,6 +868,19 @@ public final class VolumeCatalog implements Closeable {
         dir.delete(temporaryName());
         throw e;
       }
+    }
+  }
+
+  /// Otherwise an append to the last block would need space beyond the reserve.
+  private static void disableCopyOnWrite(TrustedDirectory dir, String name) {
+    try (var device = dir.openDevice(name, FileDevice.AccessMode.READ_WRITE)) {
+      device.disableCopyOnWrite();
+    } catch (IOException e) {
+      LOG.log(
+          System.Logger.Level.DEBUG,
+          "cannot disable copy-on-write for {0}: {1}",
+          name,
+          e.getMessage());
     }
   }
 
@@ -1013,6 +1043,9 @@ public final class VolumeCatalog implements Closeable {
     fields.put("no-space-timeout", options.noSpaceTimeout().toString());
     fields.put("commit-period", options.commitPeriod().toString());
     fields.put("metadata-cache", Long.toString(options.metadataCacheBytes()));
+    if (options.reserveSpace()) {
+      fields.put("reserve-space", "true");
+    }
     var extension = options.autoExtension();
     if (extension != null) {
       switch (extension.step()) {
@@ -1040,7 +1073,8 @@ public final class VolumeCatalog implements Closeable {
             ? null
             : new AutoExtendConfig(step, Long.parseLong(required(fields, "extend-maximum"))),
         Long.parseLong(required(fields, "metadata-cache")),
-        Duration.parse(required(fields, "commit-period")));
+        Duration.parse(required(fields, "commit-period")),
+        Boolean.parseBoolean(fields.get("reserve-space")));
   }
 
   private static AutoExtendConfig.@Nullable Step extensionStep(Map<String, String> fields) {

@@ -124,7 +124,7 @@ final class VolumeCreator {
     catalog.put(entries);
     try {
       change.run();
-      pool.commit();
+      pool.commitChange();
     } catch (IOException | RuntimeException e) {
       undoEntries(volumes, e);
       throw e;
@@ -138,7 +138,7 @@ final class VolumeCreator {
   /// open decides instead.
   private void undoEntries(List<ThinVolume> volumes, Exception cause) {
     try {
-      if (registry.isIntact()) {
+      if (registry.canUndo()) {
         catalog.drop(volumes.stream().map(ThinVolume::id).toList());
       }
     } catch (IOException e) {

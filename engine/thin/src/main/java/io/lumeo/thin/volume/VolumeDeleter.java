@@ -42,7 +42,7 @@ final class VolumeDeleter {
         return false;
       }
       pool.delete(id);
-      pool.commit();
+      pool.commitChange();
       registry.remove(id);
       progress.update(1, 1);
       return true;
@@ -79,7 +79,7 @@ final class VolumeDeleter {
   private boolean reclaim(ThinDeviceId id, PoolProgressMonitor progress) {
     try {
       if (pool.deleteIncrementally(id, progress)) {
-        pool.commit();
+        pool.commitChange();
         registry.removeDeleted(id);
         return true;
       }

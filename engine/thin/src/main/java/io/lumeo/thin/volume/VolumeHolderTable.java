@@ -3,6 +3,7 @@ package io.lumeo.thin.volume;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.thin.ThinDeviceId;
+import io.lumeo.thin.ThinPool;
 import java.io.IOException;
 import java.util.Map;
 
@@ -11,11 +12,13 @@ import java.util.Map;
 public final class VolumeHolderTable {
   private static final System.Logger LOG = System.getLogger(VolumeHolderTable.class.getName());
 
+  private final ThinPool pool;
   private final VolumeRegistry registry;
   private final VolumeCatalog catalog;
   private final Map<ThinDeviceId, VolumeHolders> stored;
 
-  VolumeHolderTable(VolumeRegistry registry, VolumeCatalog catalog) {
+  VolumeHolderTable(ThinPool pool, VolumeRegistry registry, VolumeCatalog catalog) {
+    this.pool = pool;
     this.registry = registry;
     this.catalog = catalog;
     this.stored = catalog.holders();
@@ -36,12 +39,22 @@ public final class VolumeHolderTable {
     return holders.release(holder -> holder.hasEnded(""));
   }
 
-  /// Replaces a record, or returns false if its entries are no longer those of `expected`.
+  /// Replaces a record, or returns false if its entries are no longer those of `expected`. A
+  /// guest's entry waits for disk space, because its first write depends on it.
   ///
   /// @param mustPersist if false, a release or a read-only attachment that cannot be stored stays
   ///   in memory until the next change of the catalog. Forgetting it admits no second writer
   /// @throws IOException if the volume is gone, the pool is closed, or the record cannot be stored
   public boolean replace(
+      ThinDeviceId id, VolumeHolders expected, VolumeHolders next, boolean mustPersist)
+      throws IOException {
+    ThinPool.RepeatableWrite write = () -> tryReplace(id, expected, next, mustPersist);
+    var guests =
+        next.select(it -> it.kind() == VolumeHolder.Kind.GUEST && !expected.entries().contains(it));
+    return mustPersist || guests.isEmpty() ? write.run() : pool.writeWhenSpaceAllows(write);
+  }
+
+  private boolean tryReplace(
       ThinDeviceId id, VolumeHolders expected, VolumeHolders next, boolean mustPersist)
       throws IOException {
     try (var _ = registry.lock()) {

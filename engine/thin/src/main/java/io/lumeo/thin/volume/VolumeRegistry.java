@@ -21,6 +21,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// Keeps the names and catalog entries of a pool's volumes consistent with its thin devices.
@@ -39,6 +40,10 @@ public final class VolumeRegistry implements Closeable {
   private final VolumeCatalog catalog;
 
   private final ReentrantLock lock = new ReentrantLock();
+
+  /// Taken after [#lock], or alone by a query. A change releases it while it waits for disk space,
+  /// so that the pool can still be diagnosed.
+  private final ReentrantLock queryLock = new ReentrantLock();
 
   private final VolumeNameIndex names = new VolumeNameIndex();
 
@@ -62,15 +67,34 @@ public final class VolumeRegistry implements Closeable {
     this.pool = pool;
     this.catalog = catalog;
     pool.deferEventsWhile(lock::isHeldByCurrentThread);
+    pool.waitOutShortages(this::pause);
   }
 
   /// Takes the reentrant lock. Pool events raised under it are delivered when it is released.
   LockGuard lock() {
     lock.lock();
+    queryLock.lock();
     return () -> {
+      queryLock.unlock();
       lock.unlock();
       pool.deliverEvents();
     };
+  }
+
+  /// Locks the names and the catalog for reading only.
+  LockGuard lockForQuery() {
+    queryLock.lock();
+    return queryLock::unlock;
+  }
+
+  private void pause(Runnable wait) {
+    int holds = queryLock.getHoldCount();
+    IntStream.range(0, holds).forEach(_ -> queryLock.unlock());
+    try {
+      wait.run();
+    } finally {
+      IntStream.range(0, holds).forEach(_ -> queryLock.lock());
+    }
   }
 
   VolumeNameIndex names() {
@@ -174,19 +198,19 @@ public final class VolumeRegistry implements Closeable {
   }
 
   List<ThinVolume> list() {
-    try (var _ = lock()) {
+    try (var _ = lockForQuery()) {
       return names.ids().stream().map(this::volume).toList();
     }
   }
 
   ThinVolume get(String name) throws StorageException {
-    try (var _ = lock()) {
+    try (var _ = lockForQuery()) {
       return volume(names.id(name));
     }
   }
 
   ThinVolume get(ThinDeviceId id) throws StorageException {
-    try (var _ = lock()) {
+    try (var _ = lockForQuery()) {
       return requireVolume(id);
     }
   }
@@ -236,7 +260,7 @@ public final class VolumeRegistry implements Closeable {
 
   void checkNameAvailable(String name) throws StorageException {
     VolumeValidator.checkNewName(name);
-    try (var _ = lock()) {
+    try (var _ = lockForQuery()) {
       if (names.contains(name)) {
         throw new StorageException.AlreadyExists(
             "volume or snapshot '%s' already exists; choose another name".formatted(name));
@@ -247,6 +271,10 @@ public final class VolumeRegistry implements Closeable {
   void requireWritable() throws StorageException {
     if (pool.options().readOnly()) {
       throw new StorageException.ReadOnly("the pool was opened read-only; open it for writing");
+    }
+    if (pool.isCommitStalled()) {
+      throw new StorageException.OutOfSpace(
+          "cannot change the pool: the disk that holds its metadata is full; free or add space there");
     }
   }
 
@@ -265,6 +293,11 @@ public final class VolumeRegistry implements Closeable {
   boolean isIntact() {
     var mode = pool.status().mode();
     return mode != PoolMode.READ_ONLY && mode != PoolMode.FAIL;
+  }
+
+  /// Whether a change that has just failed is certain to have had no effect.
+  boolean canUndo() {
+    return isIntact() && !pool.hasAbandonedChange();
   }
 
   boolean isReadOnly() {

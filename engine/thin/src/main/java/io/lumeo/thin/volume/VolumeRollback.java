@@ -114,7 +114,7 @@ final class VolumeRollback {
   /// nevertheless. The next open resolves that case, and also a failure to write the catalog here.
   private void abortRollback(ThinVolume target, @Nullable ThinDeviceId displaced, Exception cause) {
     try {
-      if (registry.isIntact()) {
+      if (registry.canUndo()) {
         registry.update(target, UnaryOperator.identity());
         if (displaced != null) {
           registry.remove(displaced);

@@ -104,7 +104,8 @@ class VolumeCatalogTest {
             java.time.Duration.ofMillis(1500),
             new AutoExtendConfig(1, 2),
             3,
-            java.time.Duration.ofSeconds(30));
+            java.time.Duration.ofSeconds(30),
+            true);
     try (var catalog = open()) {
       for (int id = 0; id < 40; id++) {
         catalog.put(List.of(entry(id, "v" + id)));

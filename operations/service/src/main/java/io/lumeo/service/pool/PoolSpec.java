@@ -39,9 +39,9 @@ public record PoolSpec(
           MIN_BLOCK_BYTES,
           false,
           new PoolUpdateRequest(
-              null, null, List.of(), null, null, null, null, null, null, null, null, null));
+              null, null, List.of(), null, null, null, null, null, null, null, null, null, null));
 
-  /// The default size and zeroing, with the other settings of another pool.
+  /// The default size, zeroing and reservation, with the other settings of another pool.
   public static PoolSpec like(long blockBytes, Pool.Options options) {
     return new PoolSpec(
         null,
@@ -60,7 +60,8 @@ public record PoolSpec(
             options.noSpaceTimeoutSeconds(),
             null,
             null,
-            options.commitPeriodSeconds()));
+            options.commitPeriodSeconds(),
+            null));
   }
 
   /// Computes the format of a new pool in `files`.

@@ -24,7 +24,8 @@ public record PoolUpdateRequest(
     @Nullable Long noSpaceTimeoutSeconds,
     @Nullable Long autoExtendStepBytes,
     @Nullable Long autoExtendMaximumBytes,
-    @Nullable Long commitPeriodSeconds) {
+    @Nullable Long commitPeriodSeconds,
+    @Nullable Boolean reserveSpace) {
   /// The change of the pool with this uuid.
   Change toChange(String pool) throws StorageSystemException {
     var changes = new ArrayList<Change>();
@@ -58,6 +59,7 @@ public record PoolUpdateRequest(
         noSpaceTimeoutSeconds,
         autoExtendStepBytes,
         autoExtendMaximumBytes,
-        commitPeriodSeconds);
+        commitPeriodSeconds,
+        reserveSpace);
   }
 }

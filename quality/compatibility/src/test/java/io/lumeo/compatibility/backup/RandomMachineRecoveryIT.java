@@ -70,7 +70,7 @@ class RandomMachineRecoveryIT {
           "origins and creation times", "Volume.origin Volume.createdAt",
           "the pool's UUID, size", "Volume.pool Pool.uuid Pool.data Pool.metadata Pool.sequence",
           "low-water mark, auto-extend",
-              "Options.lowWaterBytes Pool.autoExtend Options.autoExtendStepBytes Options.autoExtendMaximumBytes",
+              "Options.reserveSpace Options.lowWaterBytes Pool.autoExtend Options.autoExtendStepBytes Options.autoExtendMaximumBytes",
           "zeroing and read-only", "Options.zeroNewBlocks Options.readOnly",
           "the state database", "Configuration.state Configuration.database Configuration.audit",
           "",

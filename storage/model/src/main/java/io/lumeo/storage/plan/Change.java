@@ -431,6 +431,7 @@ public sealed interface Change {
   /// @param noSpaceTimeoutSeconds how long a write waits for space; 0 for no limit
   /// @param autoExtendStepBytes the auto-extend increment; 0 disables auto-extend
   /// @param commitPeriodSeconds how long a write may stay uncommitted without a flush
+  /// @param reserveSpace whether the whole data file stays allocated on its disk
   record SetPoolOptions(
       String pool,
       @Nullable Long lowWaterBytes,
@@ -441,7 +442,8 @@ public sealed interface Change {
       @Nullable Long noSpaceTimeoutSeconds,
       @Nullable Long autoExtendStepBytes,
       @Nullable Long autoExtendMaximumBytes,
-      @Nullable Long commitPeriodSeconds)
+      @Nullable Long commitPeriodSeconds,
+      @Nullable Boolean reserveSpace)
       implements Change {
     /// Converts this to the most widely supported changes: two options have dedicated ones. Empty
     /// if nothing is set.
@@ -466,7 +468,8 @@ public sealed interface Change {
           || readOnly != null
           || noSpaceTimeoutSeconds != null
           || autoExtendStepBytes != null
-          || commitPeriodSeconds != null;
+          || commitPeriodSeconds != null
+          || reserveSpace != null;
     }
   }
 
