@@ -2,7 +2,8 @@ import type { ReactNode } from 'react';
 import { useState } from 'react';
 import { useConnection } from './api/events.ts';
 import { useResource } from './api/live.ts';
-import type { Task } from './api/model.ts';
+import type { ProblemView, Task } from './api/model.ts';
+import { usePolled } from './api/polled.ts';
 import { AlertsPage, useActiveAlerts } from './pages/alerts.tsx';
 import { AuditPage } from './pages/audit.tsx';
 import { BackupsPage, RepositoryPage } from './pages/backups.tsx';
@@ -23,6 +24,7 @@ import { Action } from './components/action.tsx';
 import { Opener } from './components/dialog.tsx';
 import { Boundary, Empty, Page } from './components/page.tsx';
 import { StartedTask } from './components/task.tsx';
+import { titleOf } from './problem-text.ts';
 import { Link, to, useAddress } from './router.tsx';
 import { SessionGate, useSession } from './session.tsx';
 import { chooseLanguage, chooseTheme, useLanguage, useTheme } from './settings.ts';
@@ -119,6 +121,9 @@ function Shell() {
       </nav>
       <main id="page" tabIndex={-1}>
         <Lost />
+        <Boundary instead={null}>
+          <Faults />
+        </Boundary>
         <Boundary key={[first, ...rest].join('/')}>
           {page ? page(rest) : <NoSuchPage />}
         </Boundary>
@@ -204,6 +209,21 @@ function Lost() {
       {t.lost}
     </p>
   ) : null;
+}
+
+/** The server's failed components. They are polled, because alerts and events may be among them. */
+function Faults() {
+  const language = useLanguage();
+  const { data } = usePolled<ProblemView[]>('/faults', 10_000);
+  return data
+    ?.filter((fault) => fault.code === 'component-failed')
+    .map((fault) => (
+      <p key={fault.subject} className="failure" role="alert">
+        <strong>{titleOf(fault, language)}</strong>
+        <br />
+        {fault.detail}
+      </p>
+    ));
 }
 
 function NoSuchPage() {

@@ -5,12 +5,12 @@ import { useResource } from './live.ts';
 const POLL_MILLIS = 2_000;
 
 /** Polls a resource that has no events while the page is visible. */
-export function usePolled<T>(path: string): Resource<T> {
+export function usePolled<T>(path: string, millis = POLL_MILLIS): Resource<T> {
   const resource = useResource<T>(path);
   const { reload } = resource;
   useEffect(() => {
-    const polling = window.setInterval(() => void (document.hidden || reload()), POLL_MILLIS);
+    const polling = window.setInterval(() => void (document.hidden || reload()), millis);
     return () => window.clearInterval(polling);
-  }, [reload]);
+  }, [reload, millis]);
   return resource;
 }

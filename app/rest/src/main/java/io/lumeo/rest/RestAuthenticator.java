@@ -8,12 +8,14 @@ import io.lumeo.http.HttpServerRequest;
 import io.lumeo.http.RequestAuthenticator;
 import io.lumeo.http.UserRole;
 import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.client.OwnerAccessToken;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Authenticates REST requests by bearer token or session cookie, and rejects cross-site requests.
@@ -24,13 +26,18 @@ import org.jspecify.annotations.Nullable;
 /// @param hosts the allowed host names, in lower case
 /// @param token the owner's token
 /// @param accounts the user accounts, or null if disabled
+/// @param lacksState whether there are no accounts because the state database has failed
 record RestAuthenticator(
-    Set<String> hosts, OwnerAccessToken token, @Nullable AccountService accounts) {
+    Set<String> hosts,
+    Supplier<OwnerAccessToken> token,
+    @Nullable AccountService accounts,
+    boolean lacksState) {
   static final String CSRF = "X-CSRF-Token";
 
   RequestAuthenticator authenticator() {
     return new RequestAuthenticator(
-        List.of(this::byToken, this::bySession), RestAuthenticator::unauthorized);
+        List.of(this::byToken, this::bySession),
+        lacksState ? RestAuthenticator::unavailable : RestAuthenticator::unauthorized);
   }
 
   /// Rejects a foreign host name or a cross-site request.
@@ -52,7 +59,7 @@ record RestAuthenticator(
 
   private Optional<CallerIdentity> byToken(HttpServerRequest request) {
     var authorization = request.header("Authorization");
-    if (token.matches(authorization)) {
+    if (token.get().matches(authorization)) {
       return Optional.of(
           new CallerIdentity(
               AccountService.OWNER, UserRole.ADMINISTRATOR, AuthMethod.OWNER, request.address()));
@@ -93,6 +100,13 @@ record RestAuthenticator(
   private static boolean constantTimeEquals(String secret, String presented) {
     return MessageDigest.isEqual(
         secret.getBytes(StandardCharsets.UTF_8), presented.getBytes(StandardCharsets.UTF_8));
+  }
+
+  private static HttpProblemException unavailable() {
+    return new HttpProblemException(
+        ProblemCode.FAILED,
+        "nobody can log in, because the server cannot open its state; volumes are still served; run '%s' on the server"
+            .formatted(RemedyAction.DIAGNOSE.of().command()));
   }
 
   private static HttpProblemException unauthorized() {

@@ -39,7 +39,7 @@ record RestDispatcher(
     return request
         .headers()
         .find(OwnerAccessToken.CHALLENGE)
-        .map(challenge -> credentials.token().proof(challenge, ends.remote(), ends.local()))
+        .map(challenge -> credentials.token().get().proof(challenge, ends.remote(), ends.local()))
         .map(proof -> response.withHeader(OwnerAccessToken.PROOF, proof))
         .orElse(response);
   }

@@ -12,6 +12,7 @@ import io.lumeo.http.RequestRouter;
 import io.lumeo.http.SlowRequestLog;
 import io.lumeo.http.TlsCertificateFiles;
 import io.lumeo.pools.PoolHandle;
+import io.lumeo.problem.Problem;
 import io.lumeo.service.client.OwnerAccessToken;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateDatabaseException;
@@ -19,7 +20,6 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -27,7 +27,6 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -46,16 +45,17 @@ public final class RestServer implements AutoCloseable {
   private final List<ApiRoute> routes;
   private final HttpServer server;
   private final InetSocketAddress address;
-  private final Optional<InetSocketAddress> tlsAddress;
+  private final RestDispatcher dispatcher;
 
-  private RestServer(Builder settings) throws IOException {
+  private RestServer(Builder settings, InetSocketAddress wanted) throws IOException {
     this.events = settings.events;
     this.tasks = settings.tasks;
     this.routes = settings.routes();
     var router = new RequestRouter(routes);
-    var dispatcher =
+    this.dispatcher =
         new RestDispatcher(
-            new RestAuthenticator(settings.names, settings.token, settings.accounts),
+            new RestAuthenticator(
+                settings.names, settings.token, settings.accounts, settings.lacksState),
             router,
             new ChangeRequestHandler(router, settings.auditor, tasks, settings.replies, bulkheads),
             new ConsoleAssetHandler(RestServer.class.getClassLoader()),
@@ -63,23 +63,19 @@ public final class RestServer implements AutoCloseable {
             settings.slow);
     this.server = new HttpServer(HttpServer.Profile.API, settings.limits, settings.proxies);
     try {
-      var open = settings.open;
-      this.address = listen(settings.address, null, dispatcher);
-      this.tlsAddress =
-          open == null
-              ? Optional.empty()
-              : Optional.of(listen(open.address(), open.certificates(), dispatcher));
+      this.address = listen(wanted, null);
     } catch (IOException e) {
       server.close();
       throw e;
     }
   }
 
-  private InetSocketAddress listen(
-      InetSocketAddress wanted,
-      @Nullable TlsCertificateFiles certificates,
-      RestDispatcher dispatcher)
-      throws IOException {
+  /// Adds a listener and returns its address.
+  ///
+  /// @param certificates are read again when they change; null for plain HTTP
+  /// @throws StorageException.Busy if the port is taken
+  public InetSocketAddress listen(
+      InetSocketAddress wanted, @Nullable TlsCertificateFiles certificates) throws IOException {
     try {
       return server.listen(wanted, certificates, dispatcher);
     } catch (SocketException e) {
@@ -88,9 +84,6 @@ public final class RestServer implements AutoCloseable {
               .formatted(wanted.getAddress().getHostAddress(), wanted.getPort(), e.getMessage()));
     }
   }
-
-  /// The listener for other machines.
-  private record TlsListener(InetSocketAddress address, TlsCertificateFiles certificates) {}
 
   /// Creates a builder.
   ///
@@ -106,7 +99,7 @@ public final class RestServer implements AutoCloseable {
   public static final class Builder {
 
     private final InetSocketAddress address;
-    private final OwnerAccessToken token;
+    private Supplier<OwnerAccessToken> token;
     private final String instance;
     private final String version;
     private final List<EndpointGroup> groups = new ArrayList<>();
@@ -121,14 +114,16 @@ public final class RestServer implements AutoCloseable {
     private @Nullable TaskManager tasks;
     private Supplier<List<TaskView>> backups = List::of;
     private @Nullable IdempotencyCache replies;
-    private @Nullable TlsListener open;
+    private boolean isEncrypted;
+    private boolean lacksState;
+    private Supplier<List<Problem>> faults = List::of;
     private Set<InetAddress> proxies = Set.of();
     private HttpLimits limits = HttpLimits.DEFAULT;
 
     private Builder(
         InetSocketAddress address, OwnerAccessToken token, String instance, String version) {
       this.address = address;
-      this.token = token;
+      this.token = () -> token;
       this.instance = instance;
       this.version = version;
     }
@@ -213,13 +208,36 @@ public final class RestServer implements AutoCloseable {
       return this;
     }
 
-    /// Opens a second, TLS-only listener for other machines. The first stays for local commands.
-    ///
-    /// @param chain of certificates, in PEM; it and the key are read again when they change
-    /// @param key of the first certificate, in PEM
-    public Builder tlsListener(InetSocketAddress listenAddress, Path chain, Path key) {
-      open = new TlsListener(listenAddress, new TlsCertificateFiles(chain, key));
+    /// Says that browsers use a [TLS listener][RestServer#listen], so that cookies require TLS.
+    public Builder encrypted() {
+      isEncrypted = true;
       return this;
+    }
+
+    /// Replaces the owner's token with one that may change while the server runs.
+    public Builder token(Supplier<OwnerAccessToken> current) {
+      token = current;
+      return this;
+    }
+
+    /// Tells callers without the owner's token that the state has failed, not that their
+    /// credentials are wrong.
+    public Builder withoutState() {
+      lacksState = true;
+      return this;
+    }
+
+    /// Sets the source of the faults of the server's components. It must not block.
+    public Builder faults(Supplier<List<Problem>> source) {
+      faults = source;
+      return this;
+    }
+
+    /// Starts the server on another address than the builder's.
+    ///
+    /// @throws StorageException.Busy if the port is taken
+    public RestServer startOn(InetSocketAddress other) throws IOException {
+      return new RestServer(this, other);
     }
 
     /// Overrides the default limits.
@@ -232,16 +250,17 @@ public final class RestServer implements AutoCloseable {
     ///
     /// @throws StorageException.Busy if the port is taken
     public RestServer start() throws IOException {
-      return new RestServer(this);
+      return startOn(address);
     }
 
     /// The groups that describe all routes get the list while it is filled, and read it later.
     private List<ApiRoute> routes() {
       var all = new ArrayList<ApiRoute>();
       all.addAll(
-          new ServerStatusEndpoints(instance, version, pool, metrics, events, slow, all).routes());
+          new ServerStatusEndpoints(instance, version, pool, metrics, events, slow, faults, all)
+              .routes());
       if (accounts != null) {
-        var isEncrypted = open != null;
+
         all.addAll(
             new AccountEndpoints(accounts, provider, instance, version, isEncrypted, all).routes());
       }
@@ -261,11 +280,6 @@ public final class RestServer implements AutoCloseable {
   /// The local listen address.
   public InetSocketAddress address() {
     return address;
-  }
-
-  /// The address of the TLS listener, if enabled.
-  public Optional<InetSocketAddress> tlsAddress() {
-    return tlsAddress;
   }
 
   /// Stops accepting requests, waits for running ones, and shuts down.

@@ -13,12 +13,16 @@ import io.lumeo.http.RequestContext;
 import io.lumeo.http.SlowRequestLog;
 import io.lumeo.http.UserRole;
 import io.lumeo.pools.PoolHandle;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.ProblemView;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.client.HealthView;
 import io.lumeo.thin.PoolMode;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The REST routes about the server itself: health, metrics, events and the index.
@@ -56,6 +60,7 @@ final class ServerStatusEndpoints implements EndpointGroup {
   private final List<ApiResponse.BodyWriter> pages;
   private final ServerEventBus events;
   private final SlowRequestLog slow;
+  private final Supplier<List<Problem>> faults;
   private final List<ApiRoute> all;
   private @Nullable ApiResponse description;
 
@@ -69,6 +74,7 @@ final class ServerStatusEndpoints implements EndpointGroup {
       List<ApiResponse.BodyWriter> pages,
       ServerEventBus events,
       SlowRequestLog slow,
+      Supplier<List<Problem>> faults,
       List<ApiRoute> all) {
     this.instance = instance;
     this.version = version;
@@ -76,6 +82,7 @@ final class ServerStatusEndpoints implements EndpointGroup {
     this.pages = pages;
     this.events = events;
     this.slow = slow;
+    this.faults = faults;
     this.all = all;
   }
 
@@ -85,7 +92,7 @@ final class ServerStatusEndpoints implements EndpointGroup {
         ApiRoute.of(
                 "GET",
                 "/health",
-                "reports whether the pool accepts writes",
+                "reports whether the pool accepts writes and the components work",
                 _ -> ApiResponse.ok(health()))
             .permitAll()
             .produces(one(HealthView.class)),
@@ -104,6 +111,12 @@ final class ServerStatusEndpoints implements EndpointGroup {
             .queryParam("seconds", "integer")
             .withDeadline(ApiRoute.LONG_DEADLINE)
             .produces(other(FlightRecordingHandler.MEDIA_TYPE)),
+        ApiRoute.of(
+                "GET",
+                "/api/v1/faults",
+                "lists the server's components that have failed or are stuck",
+                _ -> ApiResponse.ok(faults.get().stream().map(ProblemView::of).toList()))
+            .produces(many(ProblemView.class)),
         ApiRoute.of("GET", "/metrics", "returns Prometheus metrics", _ -> metrics())
             .produces(other("text/plain")),
         ApiRoute.of(
@@ -123,11 +136,11 @@ final class ServerStatusEndpoints implements EndpointGroup {
   record LivenessView(String status) {}
 
   private HealthView health() throws IOException {
-    if (pool == null) {
-      return new HealthView(HealthView.OK, version, instance, null);
-    }
-    var mode = pool.volumes().mode();
-    var isHealthy = mode == PoolMode.WRITE && !pool.volumes().needsCheck();
+    var mode = pool == null ? null : pool.volumes().mode();
+    var isHealthy =
+        (pool == null || (mode == PoolMode.WRITE && !pool.volumes().needsCheck()))
+            && faults.get().stream()
+                .noneMatch(fault -> fault.code() == ProblemCode.COMPONENT_FAILED);
     return new HealthView(isHealthy ? HealthView.OK : "degraded", version, instance, mode);
   }
 

@@ -35,6 +35,7 @@ class TlsListenerIT {
       new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
 
   @TempDir Path directory;
+  private int port;
 
   private Path chain;
   private Path key;
@@ -72,24 +73,31 @@ class TlsListenerIT {
   }
 
   private RestApiFixture open() throws IOException {
-    return new RestApiFixture(
-        Files.createDirectory(directory.resolve("pool")),
-        UnaryOperator.identity(),
-        http -> http.tlsListener(FREE, chain, key));
+    var api =
+        new RestApiFixture(
+            Files.createDirectory(directory.resolve("pool")),
+            UnaryOperator.identity(),
+            RestServer.Builder::encrypted);
+    try {
+      port = api.server.listen(FREE, new TlsCertificateFiles(chain, key)).getPort();
+    } catch (IOException e) {
+      api.close();
+      throw e;
+    }
+    return api;
   }
 
   /// The status of `/health/live` for a client that trusts only this certificate.
-  private int livenessStatus(RestApiFixture api, String trusted)
+  private int livenessStatus(String trusted)
       throws IOException, GeneralSecurityException, InterruptedException {
     try (var client = client(trusted)) {
       return client
-          .send(HttpRequest.newBuilder(uri(api, "/health/live")).build(), BodyHandlers.discarding())
+          .send(HttpRequest.newBuilder(uri("/health/live")).build(), BodyHandlers.discarding())
           .statusCode();
     }
   }
 
-  private static URI uri(RestApiFixture api, String path) {
-    var port = api.server.tlsAddress().orElseThrow().getPort();
+  private URI uri(String path) {
     return URI.create("https://127.0.0.1:%d%s".formatted(port, path));
   }
 
@@ -110,13 +118,12 @@ class TlsListenerIT {
   @Test
   void reloadsTheCertificateWithoutARestart() throws Exception {
     createCertificate("second", "ec -pkeyopt ec_paramgen_curve:P-256");
-    try (var api = open()) {
-      assertThat(livenessStatus(api, "first")).isEqualTo(200);
-      assertThatThrownBy(() -> livenessStatus(api, "second"))
-          .isInstanceOf(SSLHandshakeException.class);
+    try (var _ = open()) {
+      assertThat(livenessStatus("first")).isEqualTo(200);
+      assertThatThrownBy(() -> livenessStatus("second")).isInstanceOf(SSLHandshakeException.class);
 
       use("second");
-      assertThat(awaitTrust(api, "second")).isEqualTo(200);
+      assertThat(awaitTrust("second")).isEqualTo(200);
     }
   }
 
@@ -126,7 +133,7 @@ class TlsListenerIT {
     try (var api = open();
         var client = client("first")) {
       var guess =
-          HttpRequest.newBuilder(uri(api, "/api/v1/session"))
+          HttpRequest.newBuilder(uri("/api/v1/session"))
               .header("Content-Type", "application/json")
               .POST(BodyPublishers.ofString("{\"user\": \"ada\", \"password\": \"a guess\"}"))
               .build();
@@ -138,11 +145,11 @@ class TlsListenerIT {
     }
   }
 
-  private int awaitTrust(RestApiFixture api, String name) throws Exception {
+  private int awaitTrust(String name) throws Exception {
     var deadline = System.nanoTime() + TestTimeouts.HANG.toNanos();
     while (true) {
       try {
-        return livenessStatus(api, name);
+        return livenessStatus(name);
       } catch (SSLHandshakeException e) {
         if (System.nanoTime() > deadline) {
           throw e;

@@ -10,8 +10,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 
-/// Logback's console appender, except that while there is a [ServerLogFile] everything goes there
-/// and only warnings and errors reach the console too. A [ClusterNodeLog] takes everything.
+/// Logback's console appender, except that a [ServerLog] or a [ClusterNodeLog] takes everything.
 /// `logback.xml` names it.
 ///
 /// People read the console of `lumeo up` and of ordinary commands, so it gets plain text.
@@ -22,11 +21,20 @@ public final class ConsoleOrFileAppender extends ConsoleAppender<ILoggingEvent> 
   @Override
   protected void writeOut(ILoggingEvent record) throws IOException {
     var ofNode = ClusterNodeLog.current();
+    var ofServer = ServerLog.current();
+    boolean isWarning = record.getLevel().isGreaterOrEqual(Level.WARN);
     if (ofNode.isPresent()) {
       ofNode.get().write(record);
-    } else if (!toFile(record) && !Boolean.getBoolean("lumeo.plainLog")) {
+    } else if (ofServer.isPresent()) {
+      ofServer
+          .get()
+          .append(
+              new String(getEncoder().encode(record), StandardCharsets.UTF_8),
+              isWarning ? plain(record) : "",
+              getOutputStream());
+    } else if (!Boolean.getBoolean("lumeo.plainLog")) {
       super.writeOut(record);
-    } else if (record.getLevel().isGreaterOrEqual(Level.WARN)) {
+    } else if (isWarning) {
       getOutputStream().write(plain(record).getBytes(StandardCharsets.UTF_8));
       getOutputStream().flush();
     }
@@ -43,17 +51,5 @@ public final class ConsoleOrFileAppender extends ConsoleAppender<ILoggingEvent> 
         .formatted(
             JsonLogEncoder.level(record.getLevel()),
             ResultPrinter.oneLine(UrlCredentialMasker.mask(text)));
-  }
-
-  private boolean toFile(ILoggingEvent record) {
-    var file = ServerLogFile.current();
-    try {
-      if (file.isPresent()) {
-        file.get().write(getEncoder().encode(record));
-      }
-      return file.isPresent();
-    } catch (IOException _) {
-      return false; // as on a full disk: the console gets the line instead
-    }
   }
 }

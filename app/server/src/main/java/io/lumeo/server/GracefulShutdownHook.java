@@ -1,6 +1,10 @@
 package io.lumeo.server;
 
+import io.lumeo.common.supervisor.IsolatedTaskRunner;
 import io.lumeo.service.StopSignal;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 
@@ -35,6 +39,17 @@ final class GracefulShutdownHook implements StopSignal {
       requested.await();
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
+    }
+  }
+
+  /// Flushes the output. After a stop request, a reader that hangs delays the exit by seconds at
+  /// most.
+  void flush(PrintWriter output) {
+    if (isRequested()) {
+      new IsolatedTaskRunner<PrintWriter>("flush", Duration.ofSeconds(5))
+          .run(List.of(output), PrintWriter::flush);
+    } else {
+      output.flush();
     }
   }
 

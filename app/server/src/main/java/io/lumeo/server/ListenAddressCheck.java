@@ -27,10 +27,20 @@ final class ListenAddressCheck {
   static void require(ServerOptions options) throws IOException {
     var check = new ListenAddressCheck(options.isConfigured());
     check.requireUnused(options.nbd().socket());
-    try (var _ = check.bind("NBD", options.nbd().address(), "--nbd", "server.pool.nbd");
+    try (var _ =
+            check.bind(
+                "NBD",
+                options.nbd().address() == null ? null : options.nbd().resolve(),
+                "--nbd",
+                "server.pool.nbd");
         var _ = check.bind("REST", options.rest(), "--rest", "server.listen")) {
       return; // both addresses were available
     }
+  }
+
+  /// Checks only the Unix socket, without which a server is of no use.
+  static void requireSocket(ServerOptions options) throws IOException {
+    new ListenAddressCheck(options.isConfigured()).requireUnused(options.nbd().socket());
   }
 
   private Closeable bind(

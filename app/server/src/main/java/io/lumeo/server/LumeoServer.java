@@ -2,12 +2,13 @@ package io.lumeo.server;
 
 import io.lumeo.accounts.AccountService;
 import io.lumeo.agent.change.AuditIntent;
-import io.lumeo.agent.process.SystemdWatchdogKeepalive;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.supervisor.ComponentSupervisor;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.pools.PoolHandle;
+import io.lumeo.service.client.OwnerAccessToken;
 import io.lumeo.service.move.PoolDirectoryMove;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.thin.volume.PoolFiles;
@@ -21,16 +22,14 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /// The server process: it serves the API and the console over HTTP, and optionally a pool over NBD.
 ///
-/// Components close in reverse order of their start: HTTP, so that no new request arrives; then the
-/// agent; then NBD; then the pool, which commits and releases its locks.
+/// Volumes are served first and stopped last, and depend only on the pool's files. Everything else
+/// is a component of one [ComponentSupervisor], which retries it when it fails. Only a first start
+/// ends at such a failure, because no client depends on the server yet.
 public final class LumeoServer implements AutoCloseable {
   /// The interval at which the heap is trimmed: under load, metadata blocks are allocated at
   /// megabytes per second.
@@ -42,50 +41,25 @@ public final class LumeoServer implements AutoCloseable {
   private final ServerAgentRuntime.Factory factory;
   private final AtomicBoolean isMoving = new AtomicBoolean();
 
-  /// The changes of holders that await their audit record. I/O must not wait for the state
-  /// database.
-  private final Queue<Map.Entry<String, String>> holderChanges = new ConcurrentLinkedQueue<>();
+  private final ComponentSupervisor supervisor;
+  private final PendingAuditEvents events = new PendingAuditEvents();
 
   private volatile ManagementServer management;
+  private boolean isClosed; // guarded by this
 
-  // Guarded by this.
-  private boolean isManagementOpen;
-  private boolean isClosed;
-
-  /// Takes ownership of the pool; the caller closes it if this fails.
+  /// Takes ownership of the pool and the supervisor; the caller closes them if this fails.
   private LumeoServer(
       Path directory,
       InetSocketAddress address,
       Optional<ServedPool> pool,
-      ServerAgentRuntime.Factory factory)
+      ServerAgentRuntime.Factory factory,
+      ComponentSupervisor supervisor)
       throws IOException {
     this.pool = pool;
     this.factory = factory;
-    synchronized (this) {
-      pool.ifPresent(served ->
-          served.setHolderListener((uuid, description) -> {
-            holderChanges.add(Map.entry(uuid, description));
-            Thread.ofPlatform().daemon().start(this::auditHolderChanges);
-          }));
-      management = ManagementServer.start(directory, address, pool, factory, this::move);
-      isManagementOpen = true;
-    }
-  }
-
-  private synchronized void auditHolderChanges() {
-    for (var change = holderChanges.poll(); change != null; change = holderChanges.poll()) {
-      LOG.log(Level.INFO, change.getValue());
-      try {
-        if (isManagementOpen && !isClosed) {
-          management.recordEvent(
-              new AuditIntent("nbd", "local", "volume.holders", "", List.of(change.getKey())),
-              AuditResult.DONE,
-              change.getValue());
-        }
-      } catch (IOException | RuntimeException e) { // the database throws unchecked exceptions
-        LOG.log(Level.WARNING, "cannot audit that {0}: {1}", change.getValue(), e.getMessage());
-      }
-    }
+    this.supervisor = supervisor;
+    this.management = newManagement(directory, address);
+    pool.ifPresent(served -> served.setHolderListener(this::auditHolderChange));
   }
 
   /// Opens or creates the pool and serves it, without a management runtime.
@@ -98,11 +72,24 @@ public final class LumeoServer implements AutoCloseable {
   /// Starts the server with a management runtime, which is started later by [#startManagement].
   static LumeoServer start(ServerOptions options, ServerAgentRuntime.Factory factory)
       throws IOException {
-    var pool = ServedPool.open(options);
+    return start(options, factory, new ComponentSupervisor(ComponentSupervisor.Timing.DEFAULT));
+  }
+
+  /// Takes ownership of the supervisor.
+  static LumeoServer start(
+      ServerOptions options, ServerAgentRuntime.Factory factory, ComponentSupervisor supervisor)
+      throws IOException {
+    ServedPool pool = null;
     try {
-      return new LumeoServer(options.directory(), options.rest(), Optional.of(pool), factory);
+      pool = ServedPool.open(options);
+      return new LumeoServer(
+              options.directory(), options.rest(), Optional.of(pool), factory, supervisor)
+          .startComponents(pool.isNew());
     } catch (IOException | RuntimeException e) {
-      close(pool, e);
+      supervisor.close();
+      if (pool != null) {
+        close(pool, e);
+      }
       throw e;
     }
   }
@@ -110,15 +97,70 @@ public final class LumeoServer implements AutoCloseable {
   /// Starts a server without a pool.
   ///
   /// @param directory holds the token and `server.json`; created if missing
-  /// @throws IOException if the state cannot be opened or the address is in use
+  /// @throws IOException if the directory is already served, or a component fails at the first
+  ///   start
   public static LumeoServer start(
       Path directory, InetSocketAddress rest, ServerAgentRuntime.Factory factory)
       throws IOException {
-    // Private, because any user who can open a lock file can also hold its lock.
-    Files.createDirectories(
-        directory,
-        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-    return new LumeoServer(directory, rest, Optional.empty(), factory);
+    return start(
+        directory, rest, factory, new ComponentSupervisor(ComponentSupervisor.Timing.DEFAULT));
+  }
+
+  /// Takes ownership of the supervisor.
+  static LumeoServer start(
+      Path directory,
+      InetSocketAddress rest,
+      ServerAgentRuntime.Factory factory,
+      ComponentSupervisor supervisor)
+      throws IOException {
+    try {
+      // Private, because any user who can open a lock file can also hold its lock.
+      Files.createDirectories(
+          directory,
+          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+      ServedPool.rejectServed(directory);
+      return new LumeoServer(directory, rest, Optional.empty(), factory, supervisor)
+          .startComponents(!OwnerAccessToken.existsIn(directory));
+    } catch (IOException | RuntimeException e) {
+      supervisor.close();
+      throw e;
+    }
+  }
+
+  private synchronized LumeoServer startComponents(boolean isFirstStart) throws IOException {
+    try {
+      if (pool.isPresent()) {
+        var tcp = supervisor.supervise("NBD listener", pool.get()::listenOnTcp);
+        if (isFirstStart) {
+          tcp.requireFirstRun();
+        } else {
+          tcp.awaitFirstRun();
+        }
+      }
+      management.start(isFirstStart);
+      return this;
+    } catch (IOException | RuntimeException e) {
+      management.stop();
+      throw e;
+    }
+  }
+
+  private ManagementServer newManagement(Path directory, InetSocketAddress address)
+      throws IOException {
+    return new ManagementServer(
+        new ManagementApi(directory, address, pool, this::move, supervisor::faults),
+        pool,
+        factory,
+        supervisor,
+        events);
+  }
+
+  private void auditHolderChange(String uuid, String description) {
+    events.add(
+        new AuditIntent("nbd", "local", "volume.holders", "", List.of(uuid)),
+        AuditResult.DONE,
+        description);
+    management.wakeAuditLog();
   }
 
   /// Closes the resources of an aborted startup; failures to close are reported too.
@@ -132,12 +174,12 @@ public final class LumeoServer implements AutoCloseable {
 
   /// Starts operations, if configured. Waiting for the listeners does not include this.
   public void startManagement() {
-    management.startManagement();
+    management.enableAgent();
   }
 
-  /// Start-up warnings, one line each.
+  /// Describes the components that are failing, one line each.
   public List<String> warnings() {
-    return management.warnings();
+    return supervisor.faults().stream().map(ComponentSupervisor::describe).toList();
   }
 
   /// The owner's one-time sign-in link, valid for ten minutes, if there is no other account yet.
@@ -147,7 +189,7 @@ public final class LumeoServer implements AutoCloseable {
 
   /// The TLS address for remote clients, if enabled.
   Optional<InetSocketAddress> remoteAddress() {
-    return management.remoteAddress();
+    return management.api().remoteAddress();
   }
 
   /// A volume's URI on the Unix socket, if enabled.
@@ -190,26 +232,26 @@ public final class LumeoServer implements AutoCloseable {
   }
 
   List<ApiRoute> routes() {
-    return management.routes();
+    return management.api().routes();
   }
 
   /// The REST listen address.
   public InetSocketAddress restAddress() {
-    return management.restAddress();
+    return management.api().address();
   }
 
-  /// Finishes running operations, commits, and closes the pool. Every component is closed even if
-  /// an earlier one fails.
+  /// Finishes running operations, commits, and closes the pool. A component that hangs is
+  /// abandoned.
   @Override
   public synchronized void close() throws IOException {
-    auditHolderChanges();
+    if (isClosed) {
+      return;
+    }
     isClosed = true;
-    pool.ifPresent(ServedPool::failWaitingWrites);
-    Closeable served = pool.isPresent() ? pool.get() : () -> {};
-    if (isManagementOpen) {
-      management.close(served, false);
-    } else {
-      served.close();
+    try (var _ = pool.orElse(null);
+        supervisor) {
+      pool.ifPresent(ServedPool::failWaitingWrites);
+      management.stop();
     }
   }
 
@@ -239,17 +281,18 @@ public final class LumeoServer implements AutoCloseable {
   }
 
   private synchronized void switchTo(PoolDirectoryMove move) {
-    var address = restAddress();
+    var address = management.api().wantedAddress();
     var source = pool.orElseThrow().directory();
-    try (move;
-        var _ = SystemdWatchdogKeepalive.start("moving the pool")) {
+    try (move) {
       if (isClosed) {
         return;
       }
-      stopManagement();
+      if (!management.stop()) {
+        throw new IOException("the state is still in use by a component that hangs");
+      }
       move.copyFiles();
       pool.orElseThrow().commit(move);
-      var log = ServerLogFile.current();
+      var log = ServerLog.current();
       if (log.isPresent()) {
         log.get().moveTo(move.target());
       }
@@ -263,30 +306,20 @@ public final class LumeoServer implements AutoCloseable {
     }
   }
 
-  private void stopManagement() {
-    isManagementOpen = false;
-    try {
-      management.close(() -> {}, true);
-    } catch (IOException e) {
-      LOG.log(Level.WARNING, "cannot clean up the old directory: {0}", e.getMessage());
-    }
-  }
-
   private void restartManagement(InetSocketAddress address, Path source, Path target) {
+    var directory = pool.orElseThrow().directory();
+    events.add(
+        new AuditIntent(AccountService.OWNER, "local", "pool.move", "", List.of("pools/pool")),
+        directory.equals(target) ? AuditResult.DONE : AuditResult.FAILED,
+        "move the pool from %s to %s".formatted(source, target));
     try {
-      management =
-          ManagementServer.start(
-              pool.orElseThrow().directory(), address, pool, factory, this::move);
-      isManagementOpen = true;
-      management.startManagement();
-      management.recordEvent(
-          new AuditIntent(AccountService.OWNER, "local", "pool.move", "", List.of("pools/pool")),
-          pool.orElseThrow().directory().equals(target) ? AuditResult.DONE : AuditResult.FAILED,
-          "move the pool from %s to %s".formatted(source, target));
+      management = newManagement(directory, address);
+      management.start(false);
+      management.enableAgent();
     } catch (IOException | RuntimeException e) {
       LOG.log(
           Level.ERROR,
-          "the volumes are served, but the API and the agent did not start; restart the server",
+          "cannot access the pool's directory after the move; check its disk, and restart the server",
           e);
     }
   }

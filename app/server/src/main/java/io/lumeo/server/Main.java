@@ -42,7 +42,8 @@ public final class Main {
     int exitCode = ExitCode.UNEXPECTED.code();
     try {
       exitCode = LumeoCommand.run(console, entries, arguments);
-      console.out().flush();
+
+      shutdown.flush(console.out());
     } finally {
       shutdown.ended(exitCode); // or an Error would leave the hook, and so the process, waiting
     }

@@ -1,252 +1,238 @@
 package io.lumeo.server;
 
-import io.lumeo.agent.change.AuditIntent;
-import io.lumeo.agent.process.SystemdWatchdogKeepalive;
-import io.lumeo.audit.AuditResult;
+import io.lumeo.agent.monitoring.StatelessAlertSender;
 import io.lumeo.block.StorageException;
-import io.lumeo.cli.BuildVersion;
-import io.lumeo.http.ApiRoute;
-import io.lumeo.rest.RestServer;
-import io.lumeo.rest.operations.PoolMoveEndpoints;
-import io.lumeo.rest.operations.RestEndpointRegistry;
-import io.lumeo.service.client.NetworkNamespace;
-import io.lumeo.service.client.OwnerAccessToken;
-import io.lumeo.service.client.RunningServerInfo;
-import io.lumeo.service.client.ServedPoolMarker;
-import io.lumeo.service.config.PoolConfigFiles;
-import io.lumeo.service.move.ServedPoolMover;
-import io.lumeo.service.server.ServedPoolService;
-import io.lumeo.service.server.StorageSystemRegistry;
-import io.lumeo.thin.volume.PoolFiles;
-import java.io.Closeable;
+import io.lumeo.common.supervisor.ComponentSupervisor;
+import io.lumeo.common.supervisor.IsolatedTaskRunner;
+import io.lumeo.common.supervisor.SupervisedComponent;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.rest.RequestAuditor;
 import java.io.IOException;
-import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.net.InetSocketAddress;
-import java.nio.file.Path;
-import java.time.Instant;
-import java.util.ArrayList;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
 
-/// The part of a [LumeoServer] that uses the files in its directory: the API, the console and the
-/// agent. It is replaced when the pool moves.
+/// The components of a [LumeoServer] that use its directory and its state: the API, the console and
+/// the agent. It is replaced when the pool moves.
+///
+/// The agent is open only while its state works. Without it the API serves only the owner, and
+/// rejects every change. Thread-safe.
 final class ManagementServer {
+  private static final System.Logger LOG = System.getLogger(ManagementServer.class.getName());
 
-  private static final Logger LOG = System.getLogger(LumeoServer.class.getName());
+  /// Closing the agent ends its backups and tasks, which a restart of PostgreSQL should not.
+  private static final int FAILED_CHECKS_BEFORE_REOPEN = 3;
 
-  private final Path directory;
+  /// Requests and the agent's rounds get a minute each. systemd kills the server after five.
+  private static final Duration STOP_TIMEOUT = Duration.ofMinutes(4);
+
+  private final ManagementApi api;
   private final Optional<ServedPool> pool;
-  private final Optional<ServerAgentRuntime> operations;
-  private final RestServer rest;
-  private final RunningServerInfo self;
+  private final ServerAgentRuntime.Factory factory;
+  private final ComponentSupervisor supervisor;
+  private final PendingAuditEvents events;
+  private final RequestAuditor rejector;
+  private final ComponentSupervisor.Registration shortageReport;
+  private final Map<String, SupervisedComponent> components = new ConcurrentHashMap<>();
 
-  /// Present if management was requested but could not start because a disk is full.
-  private final Optional<DiskFullChangeRejector> full;
+  private volatile Optional<ServerAgentRuntime> runtime = Optional.empty();
+  private volatile Optional<String> shortage = Optional.empty();
+  private volatile Throwable stateFailure =
+      new IOException("the state database or the audit log does not respond");
+  private volatile boolean isAgentEnabled;
 
-  private final List<String> warnings = new ArrayList<>();
-  private volatile Optional<SystemdWatchdogKeepalive> standby = Optional.empty();
+  // Only the state's thread uses these.
+  private int failedChecks;
+  private boolean isUnmanaged;
 
-  /// Takes ownership of the open resources; the caller closes them if this fails.
-  private ManagementServer(
-      Path directory,
-      InetSocketAddress address,
-      Optional<ServedPool> pool,
-      Optional<ServerAgentRuntime> operations,
-      Optional<DiskFullChangeRejector> full,
-      ServedPoolMover mover)
-      throws IOException {
-    this.directory = directory;
-    this.pool = pool;
-    this.operations = operations;
-    this.full = full;
-    full.map(DiskFullChangeRejector::warning)
-        .or(() -> operations.flatMap(ServerAgentRuntime::warning))
-        .ifPresent(warnings::add);
-    var instance = UUID.randomUUID().toString();
-    this.rest = startRest(address, instance, mover);
-    this.self = describe(instance);
-    try {
-      announce();
-      writeServedMarker();
-    } catch (IOException | RuntimeException e) {
-      rest.close();
-      throw e;
-    }
-  }
-
-  static ManagementServer start(
-      Path directory,
-      InetSocketAddress rest,
+  ManagementServer(
+      ManagementApi api,
       Optional<ServedPool> pool,
       ServerAgentRuntime.Factory factory,
-      ServedPoolMover mover)
-      throws IOException {
-    Optional<ServerAgentRuntime> operations;
-    try {
-      operations = factory.open(pool);
-    } catch (StorageException.OutOfSpace e) {
-      if (pool.isEmpty()) {
-        throw e;
-      }
-      var full = new DiskFullChangeRejector(String.valueOf(e.getMessage()));
-      return new ManagementServer(
-          directory, rest, pool, Optional.empty(), Optional.of(full), mover);
-    }
-    try {
-      return new ManagementServer(directory, rest, pool, operations, Optional.empty(), mover);
-    } catch (IOException | RuntimeException e) {
-      if (operations.isPresent()) {
-        LumeoServer.close(operations.get(), e);
-      }
-      throw e;
-    }
+      ComponentSupervisor supervisor,
+      PendingAuditEvents events) {
+    this.api = api;
+    this.pool = pool;
+    this.factory = factory;
+    this.supervisor = supervisor;
+    this.events = events;
+    this.rejector = new UnauditedChangeRejector(() -> stateFailure);
+    this.shortageReport =
+        supervisor.watch(() ->
+            shortage.stream()
+                .map(reason ->
+                    Problem.of(
+                        ProblemCode.AUDIT_LOG_BROKEN, StatelessAlertSender.AUDIT_LOG, reason))
+                .toList());
   }
 
-  private RestServer startRest(InetSocketAddress address, String instance, ServedPoolMover mover)
-      throws IOException {
-    var http = RestServer.builder(address, token(), instance, BuildVersion.current());
-    pool.ifPresent(served -> http.pool(served.volumes()));
-    // A configuration that does not name the pool may call another system 'local'.
-    var name = operations.isPresent() ? "served" : "local";
-    var own = pool.map(served -> ServerAgentRuntime.unconfigured(name, directory, served));
-    var state = directory.resolve(PoolConfigFiles.STATE);
-    var systems =
-        operations.isPresent()
-            ? operations.get().attach(http, own, state)
-            : new StorageSystemRegistry(Optional.empty(), own, state);
-    http.resources(RestEndpointRegistry.ofStorage(systems, pool.map(ServedPool::volumes)));
-    pool.ifPresent(served ->
-        http.resources(
-            new PoolMoveEndpoints(new ServedPoolService(systems, served.volumes()), mover)));
-    full.ifPresent(http::auditor);
-    return http.start();
+  /// Starts the components in order. Each gets one attempt before the next one starts.
+  ///
+  /// @throws IOException only at a first start, if a component fails
+  void start(boolean isFirstStart) throws IOException {
+    start("token", api::checkToken, isFirstStart);
+    start(StatelessAlertSender.STATE, this::checkState, isFirstStart);
+    start("API listener", () -> api.checkListener(rejector), isFirstStart);
+    start(StatelessAlertSender.AUDIT_LOG, this::checkAuditLog, isFirstStart);
+    start("server.json", api::checkServerInfo, isFirstStart);
+    start("TLS listener", api::checkTlsListener, isFirstStart);
   }
 
-  private OwnerAccessToken token() throws IOException {
-    try {
-      return OwnerAccessToken.readOrCreate(directory);
-    } catch (IOException e) {
-      if (!DiskFullChangeRejector.isCauseOf(e)) {
-        throw e;
-      }
-      warnings.add("the owner cannot use the API: no space for a token file in " + directory);
-      return OwnerAccessToken.ephemeral(directory);
-    }
+  /// Lets the agent run, now or once it can be opened.
+  void enableAgent() {
+    isAgentEnabled = true;
+    runtime.ifPresent(open -> open.start(supervisor));
   }
 
-  /// Lets commands find this server. NBD clients do not need that.
-  private void announce() throws IOException {
-    try {
-      self.write(directory);
-    } catch (IOException e) {
-      if (!DiskFullChangeRejector.isCauseOf(e)) {
-        throw e;
-      }
-      warnings.add(
-          "CLI commands will not find this server: no space for server.json in %s"
-              .formatted(directory));
-    }
+  /// Has the pending events audited soon. Never blocks.
+  void wakeAuditLog() {
+    Optional.ofNullable(components.get(StatelessAlertSender.AUDIT_LOG))
+        .ifPresent(SupervisedComponent::wake);
   }
 
-  private RunningServerInfo describe(String instance) {
-    var tcp = pool.flatMap(ServedPool::nbdAddress);
-    return new RunningServerInfo(
-        instance,
-        ProcessHandle.current().pid(),
-        restAddress().getAddress().getHostAddress(),
-        restAddress().getPort(),
-        pool.flatMap(ServedPool::nbdSocket).map(Path::toString).orElse(null),
-        tcp.map(address ->
-                pool.flatMap(ServedPool::nbdName).orElse(address.getAddress().getHostAddress()))
-            .orElse(null),
-        tcp.map(InetSocketAddress::getPort).orElse(null),
-        BuildVersion.current(),
-        Instant.now(),
-        NetworkNamespace.CURRENT);
-  }
-
-  private Optional<PoolFiles> filesElsewhere() {
-    return pool.map(ServedPool::files).filter(files -> !files.equals(PoolFiles.in(directory)));
-  }
-
-  /// A missing marker only makes errors less helpful for commands that name the pool by its files,
-  /// so serving continues.
-  private void writeServedMarker() {
-    var files = filesElsewhere();
-    if (files.isEmpty()) {
-      return;
-    }
-    try {
-      ServedPoolMarker.write(files.get(), directory, self);
-    } catch (IOException e) {
-      LOG.log(
-          Level.WARNING,
-          "cannot write the marker file that identifies this server next to the pool files: {0}",
-          e.toString());
-    }
-  }
-
-  private void removeServedMarker() throws IOException {
-    var files = filesElsewhere();
-    if (files.isPresent()) {
-      ServedPoolMarker.remove(files.get());
-    }
-  }
-
-  /// Starts operations, if configured. Waiting for the listeners does not include this.
-  void startManagement() {
-    operations.ifPresent(ServerAgentRuntime::start);
-    if (operations.isEmpty()) {
-      var status = full.map(DiskFullChangeRejector::warning).orElse("serving without an agent");
-      standby = Optional.of(SystemdWatchdogKeepalive.start(status));
-    }
-  }
-
-  void recordEvent(AuditIntent intent, AuditResult result, String description) throws IOException {
-    if (operations.isPresent()) {
-      operations.get().recordEvent(intent, result, description);
-    }
-  }
-
-  /// Start-up warnings, one line each.
-  List<String> warnings() {
-    return List.copyOf(warnings);
+  ManagementApi api() {
+    return api;
   }
 
   /// The owner's one-time sign-in link, valid for ten minutes, if there is no other account yet.
   Optional<String> initialLoginLink() {
-    return operations.flatMap(ServerAgentRuntime::initialLoginLink);
+    // It is stored in the state database, which must not fail or block the start.
+    var link = new AtomicReference<>(Optional.<String>empty());
+    new IsolatedTaskRunner<ServerAgentRuntime>("login link", supervisor.timing().timeout())
+        .run(runtime.stream().toList(), open -> link.set(open.initialLoginLink()));
+    return Objects.requireNonNull(link.get());
   }
 
-  /// The TLS address for remote clients, if enabled.
-  Optional<InetSocketAddress> remoteAddress() {
-    return rest.tlsAddress();
-  }
-
-  List<ApiRoute> routes() {
-    return rest.routes();
-  }
-
-  /// The REST listen address.
-  InetSocketAddress restAddress() {
-    return rest.address();
-  }
-
-  /// Finishes running operations, and closes `owned` before the state. Everything is closed even if
-  /// something fails.
+  /// Finishes running operations and closes everything. What hangs is abandoned, which is as safe
+  /// as a crash.
   ///
-  /// @param isRestart whether the process goes on
-  void close(Closeable owned, boolean isRestart) throws IOException {
-    try (var _ = operations.orElse(null);
-        owned;
-        var _ = (Closeable) this::removeServedMarker;
-        var _ = (Closeable) () -> self.remove(directory)) {
-      standby.ifPresent(SystemdWatchdogKeepalive::close);
-      rest.close();
-      operations.ifPresent(
-          isRestart ? ServerAgentRuntime::stopForRestart : ServerAgentRuntime::stop);
+  /// @return whether everything is closed
+  boolean stop() {
+    boolean interrupted = Thread.interrupted();
+    var closer = Thread.ofPlatform().daemon().name("management stop").start(this::close);
+    // The agent abandons its own jobs after two intervals.
+    boolean isClosed =
+        supervisor.join(
+            List.of(closer), STOP_TIMEOUT, supervisor.timing().interval().multipliedBy(3));
+    if (!isClosed) {
+      LOG.log(Level.WARNING, "abandoning the API and the agent, which hang");
+    }
+    components.values().forEach(SupervisedComponent::close);
+    shortageReport.close();
+    if (interrupted) {
+      Thread.currentThread().interrupt();
+    }
+    return isClosed;
+  }
+
+  private void start(String name, ComponentSupervisor.Action action, boolean isFirstStart)
+      throws IOException {
+    var component = supervisor.supervise(name, action);
+    components.put(name, component);
+    if (isFirstStart) {
+      try {
+        component.requireFirstRun();
+      } catch (StorageException.OutOfSpace _) {
+        return; // no option is wrong, and the supervisor reports it
+      }
+    } else {
+      component.awaitFirstRun();
+    }
+  }
+
+  private void checkState() throws IOException, InterruptedException {
+    var open = runtime;
+    try {
+      if (open.isEmpty() && !isUnmanaged) {
+        openAgent();
+      } else if (open.isPresent()) {
+        checkAgent(open.get());
+      }
+      failedChecks = 0;
+    } catch (IOException | RuntimeException e) {
+      stateFailure = e;
+      if (open.isPresent() && ++failedChecks >= FAILED_CHECKS_BEFORE_REOPEN) {
+        runtime = Optional.empty();
+        try (var _ = open.get()) {
+          api.serveWithoutState(rejector);
+        }
+      }
+      throw e;
+    }
+  }
+
+  private void openAgent() throws IOException, InterruptedException {
+    var opened = factory.open(pool);
+    if (opened.isEmpty()) {
+      api.serveWithoutAgent();
+      isUnmanaged = true;
+      return;
+    }
+    try {
+      checkAgent(opened.get());
+      api.serve(opened.get());
+    } catch (IOException | InterruptedException | RuntimeException | Error e) {
+      opened.get().close();
+      throw e;
+    }
+    runtime = opened;
+    components.values().forEach(SupervisedComponent::wake);
+  }
+
+  private void checkAgent(ServerAgentRuntime open) throws IOException, InterruptedException {
+    if (isAgentEnabled) {
+      open.start(supervisor);
+      open.check();
+    }
+  }
+
+  private void checkAuditLog() throws IOException {
+    var open = runtime;
+    shortage = open.flatMap(ServerAgentRuntime::warning);
+    if (open.isPresent()) {
+      open.get().checkAuditLog();
+      events.flush(open.get());
+    }
+  }
+
+  /// The audit log's component goes on meanwhile, and so notices a disk that hangs.
+  private void close() {
+    isAgentEnabled = false;
+    components.forEach((name, component) -> {
+      if (!name.equals(StatelessAlertSender.AUDIT_LOG)) {
+        component.close();
+      }
+    });
+    try (var _ = (AutoCloseable) this::closeAgent) {
+      api.close();
+    } catch (Exception e) {
+      LOG.log(Level.WARNING, "the API or the agent did not stop cleanly", e);
+    }
+  }
+
+  private void closeAgent() throws IOException, InterruptedException {
+    terminate("token");
+    terminate(StatelessAlertSender.STATE);
+    try (var open = runtime.orElse(null)) {
+      if (open != null) {
+        open.stop();
+        terminate(StatelessAlertSender.AUDIT_LOG);
+        events.flush(open);
+      }
+    }
+  }
+
+  private void terminate(String name) throws InterruptedException {
+    var component = components.get(name);
+    if (component != null) {
+      component.close();
+      component.awaitTermination();
     }
   }
 }

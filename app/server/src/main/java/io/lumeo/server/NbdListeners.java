@@ -2,10 +2,12 @@ package io.lumeo.server;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.network.NbdServerNames;
+import io.lumeo.configuration.settings.ListenAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// The sockets that NBD listens on.
@@ -42,8 +44,22 @@ public record NbdListeners(
         : new NbdListeners(socket, address, NbdServerNames.including(address, given));
   }
 
-  /// Whether other machines can connect, and TLS is therefore required.
-  boolean isRemote() {
-    return address != null && !address.getAddress().isLoopbackAddress();
+  /// Returns the listeners of a configuration. A host name is resolved only when its listener
+  /// opens, so that the Unix socket does not wait for DNS.
+  static NbdListeners of(Path socket, ListenAddress tcp) throws StorageException {
+    boolean isLiteral = tcp.host().matches("[0-9.]+|.*:.*");
+    return new NbdListeners(
+        socket,
+        isLiteral
+            ? ServerOptions.address(tcp.toString())
+            : InetSocketAddress.createUnresolved(tcp.host(), tcp.port()));
+  }
+
+  /// Resolves the TCP address, which must not be null.
+  InetSocketAddress resolve() throws StorageException {
+    var tcp = Objects.requireNonNull(address);
+    return tcp.isUnresolved()
+        ? ServerOptions.address(tcp.getHostString() + ":" + tcp.getPort())
+        : tcp;
   }
 }

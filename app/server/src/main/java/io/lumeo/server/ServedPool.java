@@ -58,14 +58,14 @@ public final class ServedPool implements Closeable {
   private final Set<Path> formerDirectories = ConcurrentHashMap.newKeySet();
 
   private volatile boolean hasOutdatedCopy;
-  private @Nullable NbdServerCredentials tls;
+  private volatile @Nullable NbdServerCredentials tls;
 
   private final ThinVolumeManager volumes;
   private final boolean isNew;
   private final PoolNbdExports exports;
   private final PoolHandle service;
   private final NbdServer nbd;
-  private final Optional<InetSocketAddress> nbdAddress;
+  private volatile Optional<InetSocketAddress> nbdAddress = Optional.empty();
 
   /// Frees the blocks of deleted volumes in the background: terabytes take minutes.
   private final ExecutorService reclaimer =
@@ -84,11 +84,7 @@ public final class ServedPool implements Closeable {
     this.exports = new PoolNbdExports(volumes);
     this.service = new PoolHandle(volumes, new NbdClients());
     this.nbd = startNbd();
-    this.nbdAddress =
-        nbd.addresses().stream()
-            .filter(InetSocketAddress.class::isInstance)
-            .map(InetSocketAddress.class::cast)
-            .findFirst();
+
     if (volumes.status().mode() == PoolMode.WRITE) {
       reclaimer.execute(() -> volumes.reclaim((_, _) -> !closing));
     }
@@ -106,10 +102,8 @@ public final class ServedPool implements Closeable {
     }
     var volumes = isNew ? first.create() : openExisting(options);
     try {
-      if (!isNew) {
-        ListenAddressCheck.require(
-            options); // after opening, because a busy pool is the more useful error
-      }
+      // After opening, because a busy pool is the more useful error.
+      ListenAddressCheck.requireSocket(options);
       try (var directory = TrustedDirectory.openOrCreate(options.directory())) {
         directory
             .requireOwnedByCaller(); // control of the token or the configuration is control of this
@@ -122,13 +116,18 @@ public final class ServedPool implements Closeable {
     }
   }
 
-  private static ThinVolumeManager openExisting(ServerOptions options) throws IOException {
-    var first = RunningServerInfo.find(options.directory());
+  /// @throws StorageException.Busy if a server answers for the directory
+  static void rejectServed(Path directory) throws IOException {
+    var first = RunningServerInfo.find(directory);
     if (first.isPresent()) {
       throw new StorageException.Busy(
           "%s is already served by process %d; use that server, or stop it with 'kill %2$d'"
-              .formatted(options.directory(), first.get().pid()));
+              .formatted(directory, first.get().pid()));
     }
+  }
+
+  private static ThinVolumeManager openExisting(ServerOptions options) throws IOException {
+    rejectServed(options.directory());
     return PoolLockWaiter.await(() ->
         options.format().isReadOnly()
             ? ThinVolumeManager.openReadOnly(options.files())
@@ -140,19 +139,6 @@ public final class ServedPool implements Closeable {
     if (options.nbd().socket() != null) {
       builder.listenShared(UnixDomainSocketAddress.of(options.nbd().socket()));
     }
-    if (options.nbd().address() != null) {
-      var directory = NbdServerDirectory.in(options.directory());
-      tls =
-          new NbdServerCredentials(
-              directory,
-              options.nbd().names(),
-              request -> NbdServerDirectory.in(options.directory()).issueServerCertificate(request),
-              InstantSource.system());
-      if (options.nbd().isRemote()) {
-        tls.refresh();
-      }
-      builder.listen(options.nbd().address()).tls(tls);
-    }
     try {
       return builder.start();
     } catch (IOException e) {
@@ -160,10 +146,31 @@ public final class ServedPool implements Closeable {
         throw e;
       }
       throw new StorageException.Busy(
-          ("NBD: %s; stop the process that uses the address, or choose another with --nbd"
-                  + " or --socket")
+          ("NBD: %s; stop the process that uses the address, or choose another with --socket")
               .formatted(e.getMessage()));
     }
+  }
+
+  /// Opens the TCP listener, if one is wanted and not open yet. Only one thread calls this.
+  void listenOnTcp() throws IOException {
+    if (nbdAddress.isPresent() || options.nbd().address() == null) {
+      return;
+    }
+    var address = options.nbd().resolve();
+    var credentials = tls;
+    if (credentials == null) {
+      credentials =
+          new NbdServerCredentials(
+              NbdServerDirectory.in(options.directory()),
+              options.nbd().names(),
+              request -> NbdServerDirectory.in(options.directory()).issueServerCertificate(request),
+              InstantSource.system());
+      tls = credentials;
+    }
+    if (!address.getAddress().isLoopbackAddress()) {
+      credentials.refresh();
+    }
+    nbdAddress = Optional.of(nbd.listen(address, credentials));
   }
 
   private static void log(PoolEvent event) {
@@ -307,7 +314,7 @@ public final class ServedPool implements Closeable {
   Optional<String> tcpUri(String volume) {
     return nbdAddress()
         .map(address ->
-            options.nbd().isRemote()
+            !address.getAddress().isLoopbackAddress()
                 ? "nbds://%s/%s"
                     .formatted(
                         NbdServerNames.advertised(address, options.nbd().names()), encode(volume))

@@ -14,10 +14,13 @@ import io.lumeo.agent.monitoring.AgentMonitoring;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.BuildVersion;
+import io.lumeo.common.supervisor.ComponentSupervisor;
+import io.lumeo.common.supervisor.SupervisedComponent;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.configuration.SecretReader;
 import io.lumeo.configuration.settings.OidcSettings;
+import io.lumeo.configuration.settings.ServerSettings;
 import io.lumeo.http.UserRole;
 import io.lumeo.pools.PoolConnector;
 import io.lumeo.pools.PoolHandle;
@@ -54,6 +57,10 @@ public final class ServerAgentRuntime implements Closeable {
   private final ServerEventBus events;
   private final SecretReader secrets;
   private final AccountService accounts;
+
+  /// As at the start, because changes take effect after a restart.
+  private final ServerSettings settings;
+
   private boolean allowsRemoteAccess;
 
   private ServerAgentRuntime(
@@ -69,6 +76,7 @@ public final class ServerAgentRuntime implements Closeable {
     this.tasks = monitoring.tasks();
     this.events = events;
     this.secrets = secrets;
+    this.settings = configuration().server();
     this.accounts = AccountService.open(agent.state().database(), agent.state().time());
   }
 
@@ -97,20 +105,36 @@ public final class ServerAgentRuntime implements Closeable {
       ProcessEnvironment environment,
       Optional<ServedPool> pool)
       throws IOException {
+    return open(file, configuration, false, environment, pool);
+  }
+
+  /// @param isLastValid whether the files are unusable; see [Agent#resume]
+  static ServerAgentRuntime open(
+      Path file,
+      Configuration configuration,
+      boolean isLastValid,
+      ProcessEnvironment environment,
+      Optional<ServedPool> pool)
+      throws IOException {
+    SupervisedComponent.using(
+        "the file systems of %s and %s%s"
+            .formatted(
+                configuration.state(),
+                configuration.audit().file(),
+                configuration.database().isPresent() ? ", and the PostgreSQL server" : ""));
     try {
-      return assemble(file, configuration, environment, pool);
+      return assemble(file, configuration, isLastValid, environment, pool);
     } catch (StorageException.Busy other) {
       throw other;
     } catch (IOException | RuntimeException e) {
       var shortage = Agent.reserveOf(configuration).shortage();
-      if (shortage.isEmpty() && !DiskFullChangeRejector.isCauseOf(e)) {
+      if (shortage.isEmpty()) {
         throw e;
       }
       var place = configuration.stateLocation(new SecretReader(environment.environment()));
       var full =
           new StorageException.OutOfSpace(
-              "cannot open the state database %s: %s"
-                  .formatted(place, shortage.orElse("its disk is full")));
+              "cannot open the state database %s: %s".formatted(place, shortage.get()));
       full.addSuppressed(e);
       throw full;
     }
@@ -119,6 +143,7 @@ public final class ServerAgentRuntime implements Closeable {
   private static ServerAgentRuntime assemble(
       Path file,
       Configuration configuration,
+      boolean isLastValid,
       ProcessEnvironment environment,
       Optional<ServedPool> pool)
       throws IOException {
@@ -131,15 +156,19 @@ public final class ServerAgentRuntime implements Closeable {
     }
     var events = new ServerEventBus();
     var monitoring = new AtomicReference<MonitorAndTasks>();
+    var dependencies =
+        new Agent.Dependencies(
+            environment.time(),
+            environment.random(),
+            new HostResolver(environment, dir -> access(dir, pool)).hostFactory(),
+            state -> openMonitoring(state, monitoring, events, pool),
+            secrets);
     var agent =
         EmbeddedAgent.open(
-            file,
-            new Agent.Dependencies(
-                environment.time(),
-                environment.random(),
-                new HostResolver(environment, dir -> access(dir, pool)).hostFactory(),
-                state -> openMonitoring(state, monitoring, events, pool),
-                secrets),
+            () ->
+                isLastValid
+                    ? Agent.resume(file, configuration, dependencies)
+                    : Agent.open(file, dependencies),
             new SighupHandler());
     try {
       return new ServerAgentRuntime(file, agent, monitoring.get(), events, secrets);
@@ -224,7 +253,7 @@ public final class ServerAgentRuntime implements Closeable {
     var clock = state.time();
     var managed = new AgentFacade(agent, watch, new ConfigurationDirectory(file));
     var systems = new StorageSystemRegistry(Optional.of(managed), pool, poolState);
-    var settings = state.configuration().get().server();
+
     http.events(events)
         .names(settings.names())
         .proxies(settings.proxies())
@@ -236,12 +265,17 @@ public final class ServerAgentRuntime implements Closeable {
         .metrics(out -> watch.metrics(out, Set.of("lumeo_build_info")))
         .resources(RestEndpointRegistry.ofAgent(managed, systems, BuildVersion.current()));
     settings.oidc().ifPresent(provider -> enableOidc(provider, http));
-    if (allowsRemoteAccess && settings.tls().isPresent()) {
-      var tls = settings.tls().get();
-      var address = ServerOptions.address(settings.listen().toString());
-      http.tlsListener(address, tls.certificate(), tls.key());
-    }
+    remoteSettings().ifPresent(_ -> http.encrypted());
     return systems;
+  }
+
+  /// The settings of the TLS listener, if there is one.
+  Optional<ServerSettings> remoteSettings() {
+    return Optional.of(settings).filter(_ -> allowsRemoteAccess && settings.tls().isPresent());
+  }
+
+  Configuration configuration() {
+    return agent.state().configuration().get();
   }
 
   private void enableOidc(OidcSettings settings, RestServer.Builder http) {
@@ -276,6 +310,9 @@ public final class ServerAgentRuntime implements Closeable {
 
   /// The warning for running on the reserve of a full disk.
   Optional<String> warning() {
+    SupervisedComponent.using(
+        "the file systems of %s and %s"
+            .formatted(configuration().audit().file(), configuration().state()));
     return agent
         .state()
         .audit()
@@ -286,9 +323,25 @@ public final class ServerAgentRuntime implements Closeable {
                 + "; free some space on that disk; until then, only delete and extend operations work");
   }
 
-  /// Starts managing the hosts.
-  void start() {
-    agent.start();
+  /// Starts managing the hosts, unless that has been done.
+  void start(ComponentSupervisor supervisor) {
+    agent.start(supervisor);
+  }
+
+  /// Checks that the started agent runs and its database works.
+  void check() throws IOException, InterruptedException {
+    agent.requireRunning();
+    agent.state().database().probe();
+  }
+
+  /// Checks that the audit log is where the agent left it.
+  void checkAuditLog() throws IOException {
+    agent.state().audit().probe();
+  }
+
+  /// Requests a reload, whose result is audited.
+  void reload() {
+    var _ = agent.reload("agent", "the files are valid again");
   }
 
   /// See [EmbeddedAgent#awaitTermination].
@@ -299,11 +352,6 @@ public final class ServerAgentRuntime implements Closeable {
   /// Waits for running operations to finish.
   void stop() {
     agent.stop();
-  }
-
-  /// As [#stop], in a server that goes on.
-  void stopForRestart() {
-    agent.stopForRestart();
   }
 
   /// Audits an event afterwards, because a disk that rejects writes must not prevent it.

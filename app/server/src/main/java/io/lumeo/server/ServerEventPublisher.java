@@ -16,6 +16,7 @@ import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.policies.AutoExtendTargetKind;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.ThinPoolView;
+import io.lumeo.problem.Problem;
 import io.lumeo.rest.ServerEventBus;
 import io.lumeo.rest.TaskManager;
 import io.lumeo.rest.operations.AlertEndpoints.AlertView;
@@ -39,6 +40,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -135,6 +137,16 @@ final class ServerEventPublisher implements MonitoringListener {
     var all = new ArrayList<>(watch.jobs());
     all.add(scan);
     return all;
+  }
+
+  @Override
+  public void alertOn(Supplier<List<Problem>> faults) {
+    watch.alertOn(faults);
+  }
+
+  @Override
+  public List<Problem> faults() {
+    return watch.faults();
   }
 
   @Override

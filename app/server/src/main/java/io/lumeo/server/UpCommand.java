@@ -1,15 +1,22 @@
 package io.lumeo.server;
 
+import io.lumeo.agent.monitoring.StatelessAlertSender;
 import io.lumeo.agent.process.HeapTrimmer;
+import io.lumeo.agent.process.SignalHandlers;
+import io.lumeo.agent.process.SystemdStatusReporter;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.PoolFileOptions;
 import io.lumeo.cli.PoolLocationOptions;
+import io.lumeo.cli.ResultPrinter;
 import io.lumeo.cli.pools.PoolFormatOptions;
+import io.lumeo.common.supervisor.ComponentSupervisor;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.ServerSettings;
 import io.lumeo.host.HostDaemon;
+import io.lumeo.server.cluster.AsyncLogWriter;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.config.ConfigurationFile;
@@ -24,6 +31,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -53,6 +61,7 @@ final class UpCommand implements Callable<Integer> {
   private final ProcessEnvironment environment;
   private final CliConsole console;
   private final StopSignal stop;
+  private final Supplier<ComponentSupervisor> supervisors;
 
   @Parameters(paramLabel = "DIR", arity = "0..1", description = PoolLocationOptions.DIRECTORY)
   private Path directory = UNNAMED;
@@ -95,13 +104,26 @@ final class UpCommand implements Callable<Integer> {
       names = {"-v", "--verbose"},
       description =
           "Log everything on standard error (default: to DIR/"
-              + ServerLogFile.NAME
+              + ServerLog.NAME
               + ", and only warnings on standard error).")
   private boolean verbose;
 
   @Mixin private PoolFormatOptions format = new PoolFormatOptions();
 
   UpCommand(ProcessEnvironment environment, CliConsole console, StopSignal stop) {
+    this(
+        environment,
+        console,
+        stop,
+        () -> new ComponentSupervisor(ComponentSupervisor.Timing.DEFAULT));
+  }
+
+  UpCommand(
+      ProcessEnvironment environment,
+      CliConsole console,
+      StopSignal stop,
+      Supplier<ComponentSupervisor> supervisors) {
+    this.supervisors = supervisors;
     this.environment = environment;
     this.console = console;
     this.stop = stop;
@@ -109,91 +131,120 @@ final class UpCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    if (configuration == null && !agentOnly) {
-      serveDirectory();
+    // An unhandled SIGHUP would end a server whose agent could not be opened.
+    var hangup = new SighupHandler();
+    SignalHandlers.on("HUP", hangup::getAsBoolean);
+    // Nobody may be reading the output, and that must not delay a start or a stop.
+    try (var supervisor = supervisors.get();
+        var output = ServerLog.writer(this::print)) {
+      if (configuration == null && !agentOnly) {
+        serveDirectory(supervisor, output);
+        return ExitCode.OK.code();
+      }
+      rejectPoolOptions();
+      var file =
+          ConfigurationFile.pathOf(
+              configuration == null || configuration.isEmpty() ? null : Path.of(configuration),
+              environment);
+      var monitor = new ConfigurationMonitor(file, false, environment, supervisor);
+      if (agentOnly) {
+        runAgent(file, monitor, supervisor);
+      } else {
+        serveConfiguration(monitor, supervisor, output);
+      }
       return ExitCode.OK.code();
     }
-    rejectPoolOptions();
-    var file =
-        ConfigurationFile.of(
-            configuration == null || configuration.isEmpty() ? null : Path.of(configuration),
-            environment);
-    if (agentOnly) {
-      runAgent(file);
-    } else {
-      serveConfiguration(file);
-    }
-    return ExitCode.OK.code();
   }
 
-  private void serveDirectory() throws IOException {
+  private void serveDirectory(ComponentSupervisor supervisor, AsyncLogWriter output)
+      throws IOException {
     if (directory.equals(UNNAMED)) {
       directory = PoolDirectoryLocator.defaultDirectory(environment.variables());
     }
     PoolDirectoryLocator.rejectCluster(directory);
-    try (var log = verbose ? null : ServerLogFile.begin(directory);
-        var server = LumeoServer.start(options(), this::openOperations)) {
-      if (log != null) {
-        open(log);
-      }
-      serveUntilStopped(server, new StartupBanner(server, directory, console.command()).text());
+    var agent =
+        format.isReadOnly()
+            ? ServerAgentRuntime.Factory.none()
+            : new ConfigurationMonitor(
+                new PoolDirectoryConfig(directory).file(), true, environment, supervisor);
+    try (var log = ServerLog.begin(verbose ? null : directory);
+        var server = LumeoServer.start(options(), agent, supervisor)) {
+      supervisor.supervise("log", log::check).awaitFirstRun();
+      serveUntilStopped(
+          server,
+          new StartupBanner(server, directory, console.command()).text(),
+          supervisor,
+          output);
     }
-    print("stopped: the pool is committed and closed");
+    output.write("stopped: the pool is committed and closed");
   }
 
-  private void serveConfiguration(ConfigurationFile file) throws IOException {
-    var read = file.read();
+  private void serveConfiguration(
+      ConfigurationMonitor monitor, ComponentSupervisor supervisor, AsyncLogWriter output)
+      throws IOException {
+    var read = monitor.read();
     var settings = read.server();
-    ServerAgentRuntime.Factory operations =
-        pool -> {
-          var path = pool.map(served -> served.currentPathOf(file.path())).orElse(file.path());
-          return Optional.of(
-              ServerAgentRuntime.open(path, new ConfigurationFile(path).read(), environment, pool)
-                  .allowRemoteAccess());
-        };
     // Local commands use a separate loopback listener without TLS.
     var rest =
         ServerOptions.address(
             settings.tls().isPresent() ? "127.0.0.1:0" : settings.listen().toString());
-    try (var server =
-        settings.pool().isPresent()
-            ? LumeoServer.start(
-                configuredOptions(settings.pool().get(), settings.names(), rest), operations)
-            : LumeoServer.start(read.state(), rest, operations)) {
-      serveUntilStopped(server, StartupBanner.addresses(server, settings.names()));
+    try (var log = ServerLog.begin(null);
+        var server =
+            settings.pool().isPresent()
+                ? LumeoServer.start(
+                    configuredOptions(settings.pool().get(), settings.names(), rest),
+                    monitor,
+                    supervisor)
+                : LumeoServer.start(read.state(), rest, monitor, supervisor)) {
+      supervisor.supervise("log", log::check);
+      serveUntilStopped(
+          server, StartupBanner.addresses(server, settings.names()), supervisor, output);
     }
-    print("stopped");
+    output.write("stopped");
   }
 
-  private void serveUntilStopped(LumeoServer server, String banner) throws IOException {
-    try (var _ = HeapTrimmer.start(LumeoServer.HEAP_CHECK_INTERVAL)) {
-      stop.arm(); // a signal may follow the first output immediately
-      HostDaemon.startIfNeeded();
-      server.warnings().forEach(console::warn);
-      print(banner);
+  private void serveUntilStopped(
+      LumeoServer server, String banner, ComponentSupervisor supervisor, AsyncLogWriter output) {
+    stop.arm(); // a signal may follow the first output immediately
+    try (var _ = HeapTrimmer.start(LumeoServer.HEAP_CHECK_INTERVAL);
+        var _ = SystemdStatusReporter.start("serving", supervisor)) {
+      // Once it runs, the host daemon supervises itself.
+      try (var hostDaemon = supervisor.supervise("host daemon", HostDaemon::startIfNeeded)) {
+        hostDaemon.awaitFirstRun();
+      }
+      server
+          .warnings()
+          .forEach(warning -> output.write("warning: " + ResultPrinter.oneLine(warning)));
+      output.write(banner);
       server.startManagement();
       stop.await();
-      print("stopping: finishing requests in flight");
+      output.write("stopping: finishing requests in flight");
     }
   }
 
   /// Runs the server's agent alone. No volume depends on this process, so it ends if the agent
-  /// fails.
-  private void runAgent(ConfigurationFile file) throws IOException, InterruptedException {
-    try (var agent =
-            ServerAgentRuntime.open(file.path(), file.read(), environment, Optional.empty());
+  /// cannot start.
+  private void runAgent(Path file, ConfigurationMonitor monitor, ComponentSupervisor supervisor)
+      throws IOException, InterruptedException {
+    try (var agent = monitor.open(Optional.empty()).orElseThrow();
         var _ = HeapTrimmer.start(AGENT_HEAP_CHECK_INTERVAL)) {
       stop.arm();
       agent.warning().ifPresent(console::warn);
-      print("managing the systems of " + file.path());
-      agent.start();
-      Thread.ofPlatform()
-          .daemon()
-          .start(() -> {
-            stop.await();
-            agent.stop();
-          });
-      agent.awaitTermination();
+      print("managing the systems of " + file);
+      agent.start(supervisor);
+      agent.check();
+      var activity =
+          "managing " + HumanFormat.count(agent.configuration().hosts().size(), "system");
+      try (var _ = supervisor.supervise(StatelessAlertSender.STATE, agent::check);
+          var _ = SystemdStatusReporter.start(activity, supervisor)) {
+        Thread.ofPlatform()
+            .daemon()
+            .start(() -> {
+              stop.await();
+              agent.stop();
+            });
+        agent.awaitTermination();
+      }
     }
   }
 
@@ -222,21 +273,10 @@ final class UpCommand implements Callable<Integer> {
           case ServerSettings.NoNbd() -> new NbdListeners(null, null);
           case ServerSettings.UnixNbd() -> new NbdListeners(socket, null);
           case ServerSettings.TcpNbd(var address) ->
-              new NbdListeners(socket, ServerOptions.address(address.toString())).withNames(names);
+              NbdListeners.of(socket, address).withNames(names);
         },
         rest,
         true);
-  }
-
-  /// The pool is served whether the log has a file or not.
-  private void open(ServerLogFile log) throws IOException {
-    try {
-      log.open();
-    } catch (IOException e) {
-      log.close();
-      console.warn(
-          "logging to standard error, because the log file cannot be written: " + e.getMessage());
-    }
   }
 
   private ServerOptions options() throws IOException {
@@ -248,28 +288,6 @@ final class UpCommand implements Callable<Integer> {
         firstVolumeSize.bytes(),
         listen.nbd(directory),
         listen.rest());
-  }
-
-  /// The pool is served with or without an agent.
-  private Optional<ServerAgentRuntime> openOperations(Optional<ServedPool> pool)
-      throws IOException {
-    if (format.isReadOnly()) {
-      return Optional.empty();
-    }
-    var own = new PoolDirectoryConfig(pool.orElseThrow().directory());
-    try {
-      return Optional.of(ServerAgentRuntime.open(own.file(), own.read(), environment, pool));
-    } catch (StorageException.OutOfSpace full) {
-      throw full;
-    } catch (IOException e) {
-      if (DiskFullChangeRejector.isCauseOf(e)) {
-        throw new StorageException.OutOfSpace(
-            "cannot write %s: its disk is full".formatted(own.file()));
-      }
-      console.warn(
-          "policies, monitoring and auditing are disabled for this pool: " + e.getMessage());
-      return Optional.empty();
-    }
   }
 
   private void print(String line) {

@@ -188,9 +188,7 @@ class FullStateDiskIT {
         assertThat(server.warnings())
             .singleElement()
             .asString()
-            .contains(
-                disk.directory() + " is full",
-                "changes, policies, alerts and accounts are disabled");
+            .contains(disk.directory() + " is full", "state is failing");
         volume.write(0, Arena.ofAuto().allocate(4096).fill((byte) 7));
         volume.flush();
 
@@ -211,9 +209,10 @@ class FullStateDiskIT {
               lumeo(
                   "up DIR/disk --rest 0 --meta DIR/pool/pool.meta --data DIR/pool/pool.data --catalog DIR/pool/pool.catalog"))
           .contains(
-              "disk/lumeo.yaml: its disk is full",
-              "no space for a token",
-              "no space for server.json");
+              "disk: No space left",
+              "state is failing",
+              "token is failing",
+              "server.json is failing");
 
       Files.writeString(
           directory.resolve("serve.yaml"),

@@ -20,6 +20,7 @@ import io.lumeo.pools.NbdExportController;
 import io.lumeo.pools.NbdExportView;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.service.client.DirectoryPoolStorageSystem;
+import io.lumeo.service.client.PoolServerClient;
 import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.client.ServedPoolMarker;
 import io.lumeo.storage.StorageSystem;
@@ -740,19 +741,18 @@ class LumeoServerTest extends LumeoServerTestBase {
   }
 
   @Test
-  void portInUseIsReportedAndPoolIsReleased(@TempDir Path other) throws Exception {
+  void portsInUseAreReportedAndAnExistingPoolIsServed(@TempDir Path other) throws Exception {
     var free = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     LumeoServer.start(options(other, free, free)).close();
-    try (var first = start()) {
-      assertThatThrownBy(() -> LumeoServer.start(options(other, tcp(first), free)))
-          .isInstanceOf(StorageException.Busy.class)
-          .hasMessageStartingWith("NBD cannot listen on 127.0.0.1:%d: ", tcp(first).getPort())
-          .hasMessageEndingWith("(for example --nbd %d)", tcp(first).getPort() + 1);
-      assertThatThrownBy(() -> LumeoServer.start(options(other, free, first.restAddress())))
-          .isInstanceOf(StorageException.Busy.class)
-          .hasMessageContaining("REST cannot listen on 127.0.0.1:");
-      assertThat(other.resolve("server.json")).doesNotExist();
-      ThinVolumeManager.open(PoolFiles.in(other), null).close();
+    try (var first = start();
+        var second = LumeoServer.start(options(other, tcp(first), first.restAddress()))) {
+      assertThat(second.warnings())
+          .satisfiesExactly(
+              api ->
+                  assertThat(api)
+                      .contains("API listener", "127.0.0.1:" + first.restAddress().getPort()),
+              nbd -> assertThat(nbd).contains("NBD listener", "127.0.0.1:" + tcp(first).getPort()));
+      assertThat(PoolServerClient.find(other).orElseThrow().exports()).hasSize(1);
     }
   }
 

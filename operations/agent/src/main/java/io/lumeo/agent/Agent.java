@@ -4,7 +4,6 @@ import io.lumeo.agent.change.ChangeRecorder;
 import io.lumeo.agent.change.ChangeService;
 import io.lumeo.agent.migration.VolumeMigration;
 import io.lumeo.agent.process.ClockJumpDetector;
-import io.lumeo.agent.process.SystemdNotifier;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLog;
@@ -12,6 +11,7 @@ import io.lumeo.audit.AuditLogLocation;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.AuditSpaceReserve;
 import io.lumeo.audit.SecretRedactor;
+import io.lumeo.common.supervisor.ComponentSupervisor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.Configuration;
@@ -22,8 +22,10 @@ import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.SecretReader;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.syntax.ConfigError;
+import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.state.StateDatabase;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,6 +44,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
@@ -68,7 +71,7 @@ public final class Agent implements AutoCloseable {
   private static final long MAX_INDEXED = 500_000;
 
   /// A loop's heartbeat timeout: it may read a long audit log, or wait for another loop.
-  private static final Duration HEARTBEAT_TIMEOUT = Duration.ofHours(1);
+  private static final Duration HEARTBEAT_TIMEOUT = Duration.ofMinutes(20);
 
   /// The heartbeat timeout where this process may read a whole volume itself.
   private static final Duration LONG_HEARTBEAT_TIMEOUT = Duration.ofDays(1);
@@ -87,7 +90,7 @@ public final class Agent implements AutoCloseable {
   private final InstallationId installation;
   private final TimeSource.Wakeup wakeup;
   private final AtomicBoolean reloading = new AtomicBoolean();
-  private volatile boolean isRestarting;
+  private final LoopGroup jobs = new LoopGroup();
   private final AtomicBoolean stopping = new AtomicBoolean();
   private final Queue<ReloadRequest> reloadRequests = new ConcurrentLinkedQueue<>();
 
@@ -176,18 +179,39 @@ public final class Agent implements AutoCloseable {
           case ConfigParseResult.Invalid(var errors) ->
               throw new AgentStartupException(lines(errors));
         };
+    return open(
+        file, configuration, dependencies, source -> source.reload("agent", "the agent started"));
+  }
+
+  /// Opens the agent with the configuration that was active last. The files are not read before a
+  /// reload.
+  ///
+  /// @param lastValid locates the state database, whose history has that configuration
+  /// @throws IOException as for [#open], or if the history is empty
+  public static Agent resume(Path file, Configuration lastValid, Dependencies dependencies)
+      throws IOException {
+    return open(file, lastValid, dependencies, ConfigurationLoader::resume);
+  }
+
+  private static Agent open(
+      Path file,
+      Configuration configuration,
+      Dependencies dependencies,
+      Function<ConfigurationLoader, ConfigurationLoader.ReloadResult> load)
+      throws IOException {
     reserveOf(configuration).release();
     Files.createDirectories(configuration.state());
     var known = new RedactedSecretRegistry(dependencies.secrets());
     var database = StateDatabase.open(configuration.stateLocation(known.secrets()));
     try {
       var history = ConfigurationHistory.open(database, dependencies.time());
-      var source = new ConfigurationLoader(directory, reader, history);
-      if (source.reload("agent", "the agent started")
-          instanceof ConfigurationLoader.ReloadResult.Refused(var errors)) {
+      var source =
+          new ConfigurationLoader(
+              new ConfigurationDirectory(file), new ConfigurationReader(), history);
+      if (load.apply(source) instanceof ConfigurationLoader.ReloadResult.Refused(var errors)) {
         throw new AgentStartupException(lines(errors));
       }
-      known.register(configuration);
+      known.register(source.current().orElseThrow());
       return new Agent(dependencies, source, configuration, database, known);
     } catch (IOException | RuntimeException e) {
       database.close();
@@ -221,52 +245,52 @@ public final class Agent implements AutoCloseable {
     return state;
   }
 
-  /// Manages the hosts until stopped or interrupted. All its threads have ended when it returns.
+  /// Manages the hosts until stopped or interrupted. When it returns, only threads that hang are
+  /// left.
   ///
   /// @throws IOException if the start or stop cannot be recorded
   /// @throws InterruptedException if the thread is interrupted
   public void run() throws IOException, InterruptedException {
-    run(SystemdNotifier.none());
+    try (var supervisor = new ComponentSupervisor(ComponentSupervisor.Timing.DEFAULT)) {
+      run(supervisor, () -> {});
+    }
   }
 
-  /// Runs the agent and notifies the supervisor of readiness, liveness and shutdown. The agent is
-  /// alive while this thread runs, the state file is not blocked, and no loop hangs.
+  /// Runs the agent as part of a supervised process. It reports its loops, systems, repositories
+  /// and channels to the supervisor, and raises alerts for all components.
   ///
+  /// @param onStart called when the loops have started
   /// @throws IOException if the start or stop cannot be recorded
   /// @throws InterruptedException if the thread is interrupted
-  public void run(SystemdNotifier supervisor) throws IOException, InterruptedException {
+  public void run(ComponentSupervisor supervisor, Runnable onStart)
+      throws IOException, InterruptedException {
     recordEvent(
         "agent.start",
         AuditResult.DONE,
         "%s".formatted(HumanFormat.count(configuration().hosts().size(), "system")));
     // Before any work, so that the disk may fill up as soon as the agent is ready.
     audit.reserve().refill();
-    var jobs = new LoopGroup();
+    monitoring.alertOn(supervisor::faults);
     // One loop per job, so that alerts wait neither for a broken forecast nor for an audit check.
     for (var job : monitoring.jobs()) {
-      jobs.add(
-          job.name(),
-          AUDIT_LOG,
-          HEARTBEAT_TIMEOUT,
-          () -> job.perform(dependencies.time().instant()));
+      jobs.add(job.name(), "", HEARTBEAT_TIMEOUT, () -> job.perform(dependencies.time().instant()));
     }
-    try {
+    var probes = new DependencyProbes(supervisor, known.secrets());
+    try (var _ = supervisor.watch(this::faults)) {
+      probes.update(configuration());
       openHosts(configuration());
-      jobs.start("duties");
-      supervisor.ready("managing %s".formatted(HumanFormat.count(groups.size(), "system")));
+      jobs.start("jobs");
+      onStart.run();
       while (!stopping.get()) {
         housekeep();
-        feedWatchdog(supervisor, jobs);
-        wakeup.await(supervisor.within(HOUSEKEEPING_INTERVAL));
+        wakeup.await(HOUSEKEEPING_INTERVAL);
         if (reloading.getAndSet(false) && !stopping.get()) {
-          reloadNow("agent", "reload requested", supervisor, jobs);
+          reloadNow("agent", "reload requested", supervisor);
         }
         for (ReloadRequest request; (request = reloadRequests.poll()) != null; ) {
-          request.result.complete(reloadNow(request.author, request.reason, supervisor, jobs));
+          request.result.complete(reloadNow(request.author, request.reason, supervisor));
         }
-      }
-      if (!isRestarting) {
-        supervisor.stopping();
+        probes.update(configuration());
       }
     } finally {
       stopping.set(true);
@@ -275,27 +299,42 @@ public final class Agent implements AutoCloseable {
       }
       var all = new ArrayList<>(groups.values());
       all.add(jobs);
-      stop(all);
+      stop(all, supervisor);
+      probes.close();
       groups.clear();
       recordEvent("agent.stop", AuditResult.DONE, "all work has finished");
     }
   }
 
-  /// A hung loop means an unmanaged host or unsent alerts, and only a restart helps.
-  private void feedWatchdog(SystemdNotifier supervisor, LoopGroup jobs)
-      throws InterruptedException {
-    var hanging =
-        Stream.concat(groups.entrySet().stream(), Stream.of(Map.entry("duties", jobs)))
-            .filter(group -> !group.getValue().isAlive())
-            .map(Map.Entry::getKey)
-            .toList();
-    if (hanging.isEmpty()) {
-      supervisor.alive();
-    } else {
-      LOG.log(
-          System.Logger.Level.ERROR,
-          () -> "no heartbeat from %s; restart the agent".formatted(hanging));
+  private List<Problem> faults() {
+    var faults = new ArrayList<>(monitoring.faults());
+    faults.addAll(jobs.faults());
+    new ArrayList<>(groups.values()).forEach(group -> faults.addAll(group.faults()));
+    var configuration = configuration();
+    for (var host : configuration.hosts()) {
+      for (var policy : configuration.policies()) {
+        for (var backups : policy.backups()) {
+          state
+              .problems()
+              .reasonOf(host.name(), ProblemCode.BACKUP_FAILED, backups.id())
+              .ifPresent(reason ->
+                  faults.add(
+                      Problem.of(
+                              ProblemCode.BACKUP_FAILED,
+                              "repository " + backups.repository().address(),
+                              reason)
+                          .withArguments(
+                              Map.of(
+                                  "host",
+                                  host.name(),
+                                  "policy",
+                                  policy.id(),
+                                  "target",
+                                  backups.name()))));
+        }
+      }
     }
+    return faults;
   }
 
   /// A state file that refuses writes must not stop the work on the hosts.
@@ -331,6 +370,7 @@ public final class Agent implements AutoCloseable {
     private final List<HostJobLoop> loops = new CopyOnWriteArrayList<>();
 
     private final Map<String, HostJobLoop> transfers = new ConcurrentHashMap<>();
+    private final Map<String, HostJobLoop> byComponent = new ConcurrentHashMap<>();
     private final List<Thread> threads = new ArrayList<>();
     private final AtomicBoolean stopRequested = new AtomicBoolean();
     private volatile @Nullable HostWorker work;
@@ -339,14 +379,21 @@ public final class Agent implements AutoCloseable {
       return stopRequested.get() || stopping.get();
     }
 
-    /// @param record the object name of its audit log problem; it must not clear another loop's
+    /// @param name of the host or periodic job
+    /// @param purpose distinguishes the further loops of a host; otherwise empty
     HostJobLoop add(
-        String name, String record, Duration heartbeatTimeout, HostJobLoop.Round round) {
+        String name, String purpose, Duration heartbeatTimeout, HostJobLoop.Round round) {
+      // A loop must not clear another's audit log problem.
+      var record = purpose.isEmpty() ? AUDIT_LOG : AUDIT_LOG + " of " + purpose;
       var listener =
           new HostJobLoop.Listener() {
             @Override
             public void failed(Throwable problem) {
-              reportFailure(name, record, problem);
+              if (work == null) {
+                LOG.log(System.Logger.Level.WARNING, "job %s has failed".formatted(name), problem);
+              } else {
+                reportFailure(name, record, problem);
+              }
             }
 
             @Override
@@ -357,6 +404,9 @@ public final class Agent implements AutoCloseable {
       loops.add(
           new HostJobLoop(
               dependencies.time(), round, this::isStopping, listener, heartbeatTimeout));
+      byComponent.put(
+          (work == null ? "job " : "system ") + name + (purpose.isEmpty() ? "" : ", " + purpose),
+          loops.getLast());
       return loops.getLast();
     }
 
@@ -373,9 +423,24 @@ public final class Agent implements AutoCloseable {
 
     /// Loops of one host may wait for each other: while one runs a long command, the others may
     /// miss heartbeats.
-    boolean isAlive() {
-      return loops.stream().allMatch(HostJobLoop::isAlive)
-          || loops.stream().anyMatch(HostJobLoop::isRunningCommand);
+    List<Problem> faults() {
+      boolean mayBeWaiting = work != null && loops.stream().anyMatch(HostJobLoop::isRunningCommand);
+      var faults = new ArrayList<Problem>();
+      byComponent.forEach((component, loop) -> {
+        if (!loop.isAlive() && !mayBeWaiting) {
+          faults.add(
+              ComponentSupervisor.fault(
+                  component,
+                  "it makes no progress; check the disks, mounts and servers that it uses"));
+        }
+        // The polls report an unreachable system.
+        loop.failure()
+            .filter(failure -> !(failure instanceof StorageSystemException))
+            .ifPresent(failure ->
+                faults.add(
+                    ComponentSupervisor.fault(component, ComponentSupervisor.reasonOf(failure))));
+      });
+      return faults;
     }
 
     void requestStop() {
@@ -386,36 +451,24 @@ public final class Agent implements AutoCloseable {
 
   /// Lets running rounds finish and interrupts the late ones. All at once: else a hundred
   /// unreachable hosts take a hundred times as long, and the agent is killed mid-change.
-  private void stop(Collection<LoopGroup> groups) {
+  private void stop(Collection<LoopGroup> groups, ComponentSupervisor supervisor) {
     groups.forEach(LoopGroup::requestStop);
     var threads = groups.stream().flatMap(group -> group.threads.stream()).toList();
-    var end = System.nanoTime() + grace.toNanos();
-    var interrupted = false;
-    for (var thread : threads) {
-      try {
-        thread.join(interrupted ? Duration.ZERO : Duration.ofNanos(end - System.nanoTime()));
-      } catch (InterruptedException e) {
-        interrupted = true;
-      }
+    var graceIfStuck = supervisor.timing().interval();
+    if (supervisor.join(threads, grace, graceIfStuck)) {
+      return;
     }
-    threads.forEach(Thread::interrupt);
-    for (var thread : threads) {
-      while (thread.isAlive()) {
-        try {
-          thread.join();
-        } catch (InterruptedException e) {
-          interrupted = true;
-        }
-      }
+    // An interrupt closes the channel that its target reads, and so hangs on the same dead mount.
+    threads.stream()
+        .filter(Thread::isAlive)
+        .forEach(thread -> Thread.ofPlatform().daemon().start(thread::interrupt));
+    boolean interrupted = Thread.interrupted();
+    if (!supervisor.join(threads, GRACE, graceIfStuck)) {
+      LOG.log(System.Logger.Level.WARNING, "abandoning jobs that hang; their work stays due");
     }
     if (interrupted) {
       Thread.currentThread().interrupt();
     }
-  }
-
-  /// Keeps the supervisor from taking the next stop for the end of the process.
-  void expectRestart() {
-    isRestarting = true;
   }
 
   private void openHosts(Configuration configuration) {
@@ -432,7 +485,7 @@ public final class Agent implements AutoCloseable {
                   _ ->
                       group.add(
                           settings.name(),
-                          AUDIT_LOG + " of " + destination,
+                          destination,
                           LONG_HEARTBEAT_TIMEOUT,
                           thenWake(work, round, List.of(group.loops.getFirst())))));
       group.start(settings.name());
@@ -451,24 +504,16 @@ public final class Agent implements AutoCloseable {
     var work = new HostWorker(host, state, monitoring, clock, this::destination, group::isStopping);
     group.work = work;
     var name = host.name();
-    var poll = group.add(name, AUDIT_LOG, HEARTBEAT_TIMEOUT, work::monitor);
+    var poll = group.add(name, "", HEARTBEAT_TIMEOUT, work::monitor);
     UnaryOperator<HostJobLoop.Round> thenPoll = round -> thenWake(work, round, List.of(poll));
     group.add(
         name,
-        AUDIT_LOG + " of snapshots",
+        "snapshots",
         HEARTBEAT_TIMEOUT,
         thenWake(work, thenPoll.apply(work::snapshot), group.transfers.values()));
 
-    group.add(
-        name,
-        AUDIT_LOG + " of maintenance",
-        LONG_HEARTBEAT_TIMEOUT,
-        thenPoll.apply(work::maintain));
-    group.add(
-        name,
-        AUDIT_LOG + " of copies",
-        LONG_HEARTBEAT_TIMEOUT,
-        thenPoll.apply(work::cleanUpTransfers));
+    group.add(name, "maintenance", LONG_HEARTBEAT_TIMEOUT, thenPoll.apply(work::maintain));
+    group.add(name, "copies", LONG_HEARTBEAT_TIMEOUT, thenPoll.apply(work::cleanUpTransfers));
     return group;
   }
 
@@ -567,8 +612,7 @@ public final class Agent implements AutoCloseable {
   }
 
   private ConfigurationLoader.ReloadResult reloadNow(
-      String author, String reason, SystemdNotifier supervisor, LoopGroup jobs)
-      throws InterruptedException {
+      String author, String reason, ComponentSupervisor supervisor) {
     var change = source.reload(author, reason);
     switch (change) {
       case ConfigurationLoader.ReloadResult.Refused(var errors) ->
@@ -580,8 +624,7 @@ public final class Agent implements AutoCloseable {
         recordReload(
             AuditResult.DONE,
             "version %d%s".formatted(version.number(), restartNote(configuration)));
-        closeHosts(configuration);
-        feedWatchdog(supervisor, jobs); // that may take its time
+        closeHosts(configuration, supervisor);
         openHosts(configuration);
         groups.values().forEach(LoopGroup::wake);
       }
@@ -607,12 +650,12 @@ public final class Agent implements AutoCloseable {
         : "; new state and audit log locations take effect after a restart";
   }
 
-  private void closeHosts(Configuration configuration) {
+  private void closeHosts(Configuration configuration, ComponentSupervisor supervisor) {
     var gone = new LinkedHashMap<>(groups);
     gone.keySet()
         .removeIf(name ->
             host(name).filter(host -> configuration.hosts().contains(host.settings())).isPresent());
-    stop(gone.values());
+    stop(gone.values(), supervisor);
     groups.keySet().removeAll(gone.keySet());
     opened
         .keySet()

@@ -2,12 +2,10 @@ package io.lumeo.agent;
 
 import io.lumeo.agent.process.PendingConfigReload;
 import io.lumeo.agent.process.SignalHandlers;
-import io.lumeo.agent.process.SystemdNotifier;
+import io.lumeo.common.supervisor.ComponentSupervisor;
 import io.lumeo.configuration.ConfigurationLoader;
 import io.lumeo.configuration.settings.HostSettings;
 import java.io.IOException;
-import java.nio.file.Path;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.BooleanSupplier;
@@ -21,24 +19,31 @@ public final class EmbeddedAgent implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(EmbeddedAgent.class.getName());
 
   private final Agent agent;
-  private final SystemdNotifier supervisor;
+  private final CountDownLatch started = new CountDownLatch(1);
   private final CountDownLatch terminated = new CountDownLatch(1);
   private @Nullable Thread thread;
   private volatile @Nullable String problem;
 
-  private EmbeddedAgent(Agent agent, SystemdNotifier supervisor) {
+  /// Calls [Agent#open] or [Agent#resume].
+  @FunctionalInterface
+  public interface Opener {
+    /// Opens the agent.
+    ///
+    /// @throws IOException if its configuration or state is unusable
+    Agent open() throws IOException;
+  }
+
+  private EmbeddedAgent(Agent agent) {
     this.agent = agent;
-    this.supervisor = supervisor;
   }
 
   /// Opens the agent. No host is contacted before [#start].
   ///
-  /// @param file the main configuration file
   /// @param isReloadSignal whether a SIGHUP requests a reload; the process handles the others
   /// @throws AgentStartupException if the configuration is invalid; lists all errors
   /// @throws IOException if the agent's files cannot be opened
-  public static EmbeddedAgent open(
-      Path file, Agent.Dependencies parts, BooleanSupplier isReloadSignal) throws IOException {
+  public static EmbeddedAgent open(Opener opener, BooleanSupplier isReloadSignal)
+      throws IOException {
     // Before the state shows our pid, which others send signals to: an unhandled signal would kill
     // the process.
     var reloads = new PendingConfigReload();
@@ -50,9 +55,9 @@ public final class EmbeddedAgent implements AutoCloseable {
           }
         });
     SignalHandlers.on(SignalHandlers.RELOAD, reloads::request);
-    var agent = Agent.open(file, parts);
+    var agent = opener.open();
     reloads.connect(agent::reload);
-    return new EmbeddedAgent(agent, SystemdNotifier.ofProcess());
+    return new EmbeddedAgent(agent);
   }
 
   /// The agent's shared state, for queries and manual runs.
@@ -60,21 +65,34 @@ public final class EmbeddedAgent implements AutoCloseable {
     return agent.state();
   }
 
-  /// Starts managing the hosts, and tells the supervisor that the process is ready.
-  public synchronized void start() {
-    thread = Thread.ofPlatform().name("agent").start(this::run);
+  /// Starts managing the hosts in the background, unless it has been started before.
+  public synchronized void start(ComponentSupervisor supervisor) {
+    if (thread == null) {
+      thread = Thread.ofPlatform().daemon().name("agent").start(() -> run(supervisor));
+    }
   }
 
-  private void run() {
+  /// Waits until the started agent runs.
+  ///
+  /// @throws IOException if it has failed, then or since
+  /// @throws InterruptedException if the thread is interrupted
+  public void requireRunning() throws IOException, InterruptedException {
+    started.await();
+    if (problem != null) {
+      throw new IOException("the agent has stopped: " + problem);
+    }
+  }
+
+  private void run(ComponentSupervisor supervisor) {
     try {
-      agent.run(supervisor);
+      agent.run(supervisor, started::countDown);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (IOException | RuntimeException | Error e) {
-      // The supervisor, if any, misses the heartbeat and restarts the process.
-      problem = String.valueOf(e.getMessage());
-      LOG.log(System.Logger.Level.ERROR, "the agent has stopped; systems are no longer managed", e);
+      problem = ComponentSupervisor.reasonOf(e);
+      LOG.log(System.Logger.Level.DEBUG, "the agent has stopped", e);
     } finally {
+      started.countDown();
       terminated.countDown();
     }
   }
@@ -85,14 +103,7 @@ public final class EmbeddedAgent implements AutoCloseable {
   /// @throws InterruptedException if the thread is interrupted
   public void awaitTermination() throws IOException, InterruptedException {
     terminated.await();
-    if (problem != null) {
-      throw new IOException("the agent has stopped: " + problem);
-    }
-  }
-
-  /// Why the agent ended without being stopped.
-  public Optional<String> problem() {
-    return Optional.ofNullable(problem);
+    requireRunning();
   }
 
   /// Reloads the configuration for a caller who has changed the files.
@@ -128,12 +139,6 @@ public final class EmbeddedAgent implements AutoCloseable {
         running.interrupt(); // what is under way is cut off then
       }
     }
-  }
-
-  /// As [#stop], in a process that goes on and starts another agent.
-  public void stopForRestart() {
-    agent.expectRestart();
-    stop();
   }
 
   @Override

@@ -6,7 +6,9 @@ import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /// Runs one kind of work for one host whenever it is due, until the agent stops. A failed round is
 /// reported and the loop continues, or the host would silently go unmanaged.
@@ -23,6 +25,7 @@ final class HostJobLoop implements Runnable {
   private final BooleanSupplier stopping;
   private final Listener listener;
   private final ThreadLivenessTracker heartbeat;
+  private volatile @Nullable Throwable failure;
 
   /// Notified of how a round ended.
   interface Listener {
@@ -52,6 +55,11 @@ final class HostJobLoop implements Runnable {
   /// Ends the wait that is under way.
   void wake() {
     wakeup.wake();
+  }
+
+  /// Why the last round failed.
+  Optional<Throwable> failure() {
+    return Optional.ofNullable(failure);
   }
 
   /// Whether the loop has a recent heartbeat.
@@ -88,11 +96,13 @@ final class HostJobLoop implements Runnable {
     try {
       var next = round.perform();
       listener.succeeded();
+      failure = null;
       return next;
     } catch (InterruptedException stopped) {
       throw stopped;
     } catch (Throwable e) {
       // Errors too: the next round may have enough memory.
+      failure = e;
       listener.failed(e);
       return time.instant().plus(RETRY_DELAY);
     }

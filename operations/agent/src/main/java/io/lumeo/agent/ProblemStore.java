@@ -7,6 +7,7 @@ import io.lumeo.state.StateDatabaseException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -93,6 +94,11 @@ public final class ProblemStore {
   /// Whether a problem that this store has reported is still open.
   public boolean isOpen(String host, ProblemCode code, String object) {
     return known.containsKey(new Key(host, code, object));
+  }
+
+  /// Returns the reason of an open problem that this store has reported. Never blocks.
+  Optional<String> reasonOf(String host, ProblemCode code, String object) {
+    return Optional.ofNullable(known.get(new Key(host, code, object)));
   }
 
   /// Resolves a problem.

@@ -2,11 +2,13 @@ package io.lumeo.agent;
 
 import io.lumeo.alerts.channel.NotificationChannel;
 import io.lumeo.alerts.channel.SecretSource;
+import io.lumeo.common.supervisor.IsolatedTaskRunner;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.SecretReader;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.StateDatabaseSettings;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -17,6 +19,8 @@ import java.util.stream.Stream;
 /// whenever one is read. Old values stay, since a late response may contain them. Thread-safe.
 public final class RedactedSecretRegistry {
   private final SecretReader secrets;
+  private final IsolatedTaskRunner<SecretSource> reads =
+      new IsolatedTaskRunner<>("secret", Duration.ofSeconds(2));
   private final Set<String> texts = ConcurrentHashMap.newKeySet();
 
   /// Starts with no secrets.
@@ -35,8 +39,9 @@ public final class RedactedSecretRegistry {
   }
 
   /// Reads the secrets that a configuration names. An unreadable one cannot leak, and is skipped.
+  /// So is one on a mount that hangs: every later read registers it too.
   public void register(Configuration configuration) {
-    sources(configuration).forEach(this::read);
+    reads.run(sources(configuration).toList(), this::read);
   }
 
   private void read(SecretSource source) {
@@ -47,7 +52,7 @@ public final class RedactedSecretRegistry {
     }
   }
 
-  private static Stream<SecretSource> sources(Configuration configuration) {
+  static Stream<SecretSource> sources(Configuration configuration) {
     return Stream.of(
             configuration.database().flatMap(StateDatabaseSettings::password).stream(),
             configuration.policies().stream().map(PolicySettings::ping).flatMap(Optional::stream),

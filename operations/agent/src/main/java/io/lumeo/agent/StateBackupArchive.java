@@ -256,16 +256,20 @@ public final class StateBackupArchive {
         StateDatabase.open(copy).close(); // nothing was remembered then
       }
       restoreDatabase(configuration.stateLocation(secrets), copy, suffix, aside);
-      for (var file : Agent.locationOf(configuration).files()) {
-        putAside(file, suffix, aside);
-      }
-      if (configuration.audit().anchor().isPresent()) {
-        putAside(configuration.audit().anchor().get(), suffix, aside); // it knows of later records
-      }
-      for (var name : checked.entries()) {
-        if (name.startsWith(RECORD)) {
-          var file = configuration.audit().file().resolveSibling(name.substring(RECORD.length()));
-          bytes += extract(checked.archive(), zip, name, file);
+      // A server that waits for its state must not open it before the audit log matches.
+      try (var _ = StateDatabase.open(configuration.stateLocation(secrets))) {
+        for (var file : Agent.locationOf(configuration).files()) {
+          putAside(file, suffix, aside);
+        }
+        if (configuration.audit().anchor().isPresent()) {
+          putAside(
+              configuration.audit().anchor().get(), suffix, aside); // it knows of later records
+        }
+        for (var name : checked.entries()) {
+          if (name.startsWith(RECORD)) {
+            var file = configuration.audit().file().resolveSibling(name.substring(RECORD.length()));
+            bytes += extract(checked.archive(), zip, name, file);
+          }
         }
       }
     }

@@ -7,12 +7,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.agent.change.ChangeAuthor;
-import io.lumeo.agent.process.SystemdNotifier;
 import io.lumeo.audit.AuditIndex;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.supervisor.ComponentSupervisor;
 import io.lumeo.configuration.SecretReader;
 import io.lumeo.copies.objects.ObjectStores;
 import io.lumeo.copies.objects.RateLimiter;
@@ -60,6 +60,8 @@ class AgentTest {
   private final ManualTime time = new ManualTime(AgentFixture.START);
   private final Map<String, InMemoryStorageSystem> systems = new ConcurrentHashMap<>();
   private final RecordingMonitoring watching = new RecordingMonitoring();
+  private final ComponentSupervisor supervisor =
+      new ComponentSupervisor(ComponentSupervisor.Timing.DEFAULT);
   private Path file;
   private String home;
   private Agent agent;
@@ -219,16 +221,13 @@ class AgentTest {
   }
 
   private void start() throws IOException {
-    start(SystemdNotifier.none());
-  }
 
-  private void start(SystemdNotifier supervisor) throws IOException {
     agent = Agent.open(file, parts());
     running =
         Thread.ofVirtual()
             .start(() -> {
               try {
-                agent.run(supervisor);
+                agent.run(supervisor, () -> {});
               } catch (IOException | InterruptedException e) {
                 throw new AssertionError(e);
               }
@@ -242,6 +241,7 @@ class AgentTest {
       running.join();
       agent.close();
     }
+    supervisor.close();
   }
 
   private List<AuditRecord> records(String verb) {
@@ -484,8 +484,9 @@ class AgentTest {
     start();
     await()
         .until(() ->
-            agent.state().problems().all().stream()
-                .anyMatch(problem -> problem.code() == ProblemCode.AUDIT_LOG_BROKEN));
+            supervisor
+                .faults()
+                .contains(ComponentSupervisor.fault("job counting", "the disk is full")));
     watching.failing = false;
     var before = watching.performed.size();
     await()
@@ -493,7 +494,7 @@ class AgentTest {
           time.pass(Duration.ofMinutes(1));
           return watching.performed.size() > before;
         });
-    await().until(() -> agent.state().problems().all().isEmpty());
+    await().until(() -> supervisor.faults().isEmpty());
   }
 
   @Test
@@ -508,41 +509,19 @@ class AgentTest {
         });
   }
 
-  /// Only a restart recovers from a hung thread.
   @Test
-  void theWatchdogIsFedAsLongAsEverythingComesRound() throws Exception {
-    var notifyRunner = ScriptedCommandRunner.answering(_ -> ScriptedCommandRunner.success(""));
-    var environment = Map.of("NOTIFY_SOCKET", "/run/here", "WATCHDOG_USEC", "60000000");
-    var supervisor =
-        SystemdNotifier.of(name -> Optional.ofNullable(environment.get(name)), notifyRunner);
+  void aLoopThatHangsIsNamedUntilItContinues() throws Exception {
     watching.hanging = new CountDownLatch(1);
-    start(supervisor);
-    for (var minutes = 0; minutes <= 60; minutes += 5) {
-      var before = watching.performed.size();
-      time.pass(Duration.ofMinutes(5));
-      await().until(() -> watching.performed.size() > before);
-    }
-    reloaded(); // all earlier notifications have been sent
-    var fed = notifyRunner.executed().size();
-    reloaded();
-    reloaded();
-    assertThat(fed).isGreaterThan(5);
-    assertThat(notifyRunner.executed()).hasSize(fed);
-
-    watching.hanging.countDown();
+    start();
     await()
         .until(() -> {
-          time.pass(Duration.ofSeconds(30));
-          return notifyRunner.executed().size() > fed;
+          time.pass(Duration.ofMinutes(1));
+          return supervisor.faults().stream()
+              .anyMatch(fault -> fault.subject().equals("job breaking"));
         });
-  }
 
-  private void reloaded() {
-    for (var time = 0; time < 2; time++) {
-      var before = records("config.reload").size();
-      agent.reload();
-      await().until(() -> records("config.reload").size() > before);
-    }
+    watching.hanging.countDown();
+    await().until(() -> supervisor.faults().isEmpty());
   }
 
   @Test

@@ -15,6 +15,10 @@ import io.lumeo.alerts.metrics.Metric;
 import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
+import io.lumeo.common.supervisor.ComponentSupervisor;
+import io.lumeo.common.supervisor.IsolatedTaskRunner;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateDatabaseException;
 import io.lumeo.storage.health.RemedyAdvisor;
@@ -30,12 +34,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The alerting service: evaluates observations, stores alerts in the state file and delivers
@@ -49,6 +53,9 @@ public final class AlertEngine {
   private static final WebhookSender PINGER =
       WebhookSender.withTimeout(Duration.ofSeconds(10), SsrfAddressFilter.ANY);
 
+  /// Longer than the default timeout of a channel, which a dead mount can outlast.
+  private static final Duration DELIVERY_WAIT = Duration.ofSeconds(45);
+
   private static final String STANDING = "standing";
   private static final String PING = "ping/";
 
@@ -60,6 +67,12 @@ public final class AlertEngine {
   private final ReentrantLock evaluationLock = new ReentrantLock();
   private final ReentrantLock deliveryLock = new ReentrantLock();
   private final Map<String, ChannelStats> counts = new ConcurrentHashMap<>();
+  private final IsolatedTaskRunner<String> deliveries =
+      new IsolatedTaskRunner<>("notification", DELIVERY_WAIT);
+
+  /// Why the last delivery to each failing receiver failed.
+  private final Map<String, String> errors = new ConcurrentHashMap<>();
+
   private volatile Config setup;
   private @Nullable Instant resentAt;
 
@@ -244,31 +257,40 @@ public final class AlertEngine {
   }
 
   /// Delivers all due messages, in order per receiver and in parallel across receivers, and waits
-  /// for completion. One call never sends a message twice.
+  /// for completion, except for a receiver that hangs. One call never sends a message twice.
   ///
   /// @return when the next delivery is due; empty if none is pending
   public Optional<Instant> deliver() {
     deliveryLock.lock();
     try {
-      var tried = new HashSet<Long>();
-      for (var due = due(tried); !due.isEmpty(); due = due(tried)) {
-        try (var threads =
-            Executors.newThreadPerTaskExecutor(
-                Thread.ofPlatform().daemon().name("alert-delivery").factory())) {
-          due.forEach(entry -> threads.execute(() -> deliver(entry)));
-        }
-      }
-      return cache.heads().stream().map(OutboxEntry::due).min(Comparator.naturalOrder());
+
+      deliveries.run(due(Set.of()).map(OutboxEntry::receiver).toList(), this::deliverTo);
+      var hanging = deliveries.running(Duration.ZERO);
+      return cache.heads().stream()
+          .filter(entry -> !hanging.contains(entry.receiver()))
+          .map(OutboxEntry::due)
+          .min(Comparator.naturalOrder());
     } finally {
       deliveryLock.unlock();
     }
   }
 
-  private List<OutboxEntry> due(Set<Long> tried) {
+  private void deliverTo(String receiver) {
+    var tried = new HashSet<Long>();
+    while (true) {
+      var next = due(tried).filter(entry -> entry.receiver().equals(receiver)).findFirst();
+      if (next.isEmpty()) {
+        return;
+      }
+      tried.add(next.get().number());
+      deliver(next.get());
+    }
+  }
+
+  private Stream<OutboxEntry> due(Set<Long> tried) {
     var now = clock.instant();
     return cache.heads().stream()
-        .filter(entry -> !entry.due().isAfter(now) && tried.add(entry.number()))
-        .toList();
+        .filter(entry -> !entry.due().isAfter(now) && !tried.contains(entry.number()));
   }
 
   private void deliver(OutboxEntry entry) {
@@ -292,6 +314,7 @@ public final class AlertEngine {
     var after =
         before.plus(delivery.result()); // each receiver has at most one delivery in progress
     counts.put(receiver, after);
+    errors.compute(receiver, (_, _) -> after.isFailing() ? delivery.reason() : null);
     if (after.isFailing() != before.isFailing()) {
       cache.recordFailing(receiver, after.isFailing());
     }
@@ -360,6 +383,25 @@ public final class AlertEngine {
   /// Whether the state file is unwritable, so that alerts are in memory only.
   public boolean isStateBehind() {
     return cache.isBehind();
+  }
+
+  /// Returns a problem for each channel whose last delivery failed or hangs. Never blocks.
+  public List<Problem> channelFaults() {
+    var faults = new ArrayList<Problem>();
+    for (var channel : deliveries.running(DELIVERY_WAIT)) {
+      faults.add(
+          ComponentSupervisor.fault(
+              "channel " + channel,
+              "a delivery does not end; check the channel's files and server"));
+    }
+    errors.forEach((channel, reason) -> {
+      if (setup.has(channel)) {
+        faults.add(
+            Problem.of(ProblemCode.CHANNEL_FAILING, "channel " + channel, reason)
+                .withArguments(Map.of("channel", channel)));
+      }
+    });
+    return faults;
   }
 
   /// Returns delivery statistics since startup as metric samples.

@@ -53,6 +53,7 @@ public final class AuditLog implements AutoCloseable {
   private final List<String> notIndexed = new ArrayList<>();
 
   private AuditIndex.Head head;
+  private volatile boolean isKnownBroken;
 
   /// Whether the cached state matches the files as we last left them.
   private boolean isUpToDate;
@@ -237,6 +238,29 @@ public final class AuditLog implements AutoCloseable {
     }
   }
 
+  /// Checks that the log still ends where the state database says. It leaves a damaged log alone,
+  /// so that a file which was moved by mistake can be put back.
+  ///
+  /// @throws IOException if the log is missing, truncated or unreadable
+  public void probe() throws IOException {
+    writing.lock();
+    try {
+      if (!file.isUnchanged()) {
+        try (var _ = AuditLock.acquire(location.file())) {
+          var found = AuditRecovery.scan(location.file(), index.head(), _ -> {});
+          if (!found.end().equals(found.witnessedEnd())) {
+            throw new IOException(
+                "%s is missing or does not end with the last record; restore it"
+                    .formatted(location.file()));
+          }
+          catchUp();
+        }
+      }
+    } finally {
+      writing.unlock();
+    }
+  }
+
   /// Reads what others have appended since we last did, and repairs their crashes.
   private void catchUp() throws IOException {
     if (isUpToDate && file.isUnchanged()) {
@@ -358,7 +382,14 @@ public final class AuditLog implements AutoCloseable {
   ///
   /// @throws IOException if the files cannot be read
   public AuditChainStatus verify() throws IOException {
-    return verify(location, Optional.of(state));
+    var status = verify(location, Optional.of(state));
+    isKnownBroken = status instanceof AuditChainStatus.Broken;
+    return status;
+  }
+
+  /// Returns whether the last verification, or an append since then, has found damage.
+  public boolean isKnownBroken() {
+    return isKnownBroken;
   }
 
   /// Verifies a log without opening it for writing.
@@ -386,6 +417,7 @@ public final class AuditLog implements AutoCloseable {
             ? Optional.of(file.moveTail(found.tornAt().get(), head.sequence() + 1))
             : Optional.<Path>empty();
     if (isDamaged) {
+      isKnownBroken = true;
       addRecoveryRecord(
           "audit.damaged",
           AuditResult.FAILED,

@@ -102,6 +102,11 @@ public final class ConfigurationHistory {
     });
   }
 
+  /// Returns the files of the newest version, if there is one.
+  public Optional<List<ConfigSourceFile>> latestSources() {
+    return versions().stream().findFirst().flatMap(version -> sources(version.number()));
+  }
+
   private static Optional<Attribution> announced(Handle handle, String hash) {
     return handle
         .select("SELECT author, reason FROM configuration_change WHERE hash = ?", hash)

@@ -53,6 +53,24 @@ public final class ConfigurationLoader {
     }
   }
 
+  /// Applies the version that was active last, without reading or changing the files.
+  public ReloadResult resume() {
+    lock.lock();
+    try {
+      var sources =
+          history
+              .latestSources()
+              .orElseThrow(() ->
+                  new IOException(
+                      "the state database has no earlier configuration to continue from"));
+      return apply(sources, "agent", "the agent started");
+    } catch (IOException e) {
+      return refused(e);
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /// Restores an older version's files and applies them as a new version. The present files are
   /// saved in the history first.
   public ReloadResult rollBack(int number, String author, String reason) {

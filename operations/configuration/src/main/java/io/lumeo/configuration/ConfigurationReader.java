@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /// Parses and validates a [Configuration]. Reports up to 1,000 errors in one pass, each with its
@@ -26,6 +27,17 @@ public final class ConfigurationReader {
 
   /// Parses the files, and stops with an error once `cancelled` returns true.
   public ConfigParseResult read(List<ConfigSourceFile> sources, BooleanSupplier cancelled) {
+    return read(sources, cancelled, _ -> true);
+  }
+
+  /// Parses only the keys that locate the state database, so that its history can be found although
+  /// another section is invalid. All other settings get their defaults.
+  public ConfigParseResult readStateLocation(List<ConfigSourceFile> sources) {
+    return read(sources, () -> false, key -> key.equals("state") || key.startsWith("database"));
+  }
+
+  private ConfigParseResult read(
+      List<ConfigSourceFile> sources, BooleanSupplier cancelled, Predicate<String> keys) {
     var errors = new ArrayList<ConfigError>();
     var merged =
         sources.stream()
@@ -34,7 +46,9 @@ public final class ConfigurationReader {
             .orElse(YamlNode.Mapping.EMPTY);
     var context = new ConfigParseContext(errors, cancelled);
     try {
-      var configuration = Configuration.SECTION.read(merged, "", context);
+      var entries = merged.entries().stream().filter(entry -> keys.test(entry.key())).toList();
+      var configuration =
+          Configuration.SECTION.read(new YamlNode.Mapping(merged.position(), entries), "", context);
       context.runDeferredChecks();
       if (errors.isEmpty()) {
         return new ConfigParseResult.Valid(configuration.orElseThrow());

@@ -44,6 +44,14 @@ public interface SystemObserver {
     return List.of();
   }
 
+  /// The failed and stuck components of the server on this host that serves or manages a system. A
+  /// server's own API has a separate route for them.
+  ///
+  /// @param system the SYSTEM of an address; empty for the selected one
+  default List<Problem> serverFaults(String system) {
+    return List.of();
+  }
+
   /// The firing, pending and recently resolved alerts of one system, or of all.
   ///
   /// @throws StorageSystemException if the system cannot be read or the object does not exist

@@ -1,5 +1,6 @@
 package io.lumeo.state;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.Function;
 import org.jdbi.v3.core.Handle;
@@ -33,6 +34,9 @@ sealed interface DatabaseEngine permits SqliteEngine, PostgresEngine {
 
   /// Runs `change` in a transaction that other writers wait for.
   <T> T write(Handle handle, Function<Handle, T> change);
+
+  /// Detects damage that open connections would not notice.
+  default void probe() throws IOException {}
 
   /// Whether an idle connection still works.
   boolean isOpen(Handle handle);

@@ -4,8 +4,10 @@ import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.SQLException;
+import java.util.Optional;
 import java.util.function.Function;
 import org.jdbi.v3.core.Handle;
 import org.jdbi.v3.core.Jdbi;
@@ -20,11 +22,13 @@ final class SqliteEngine implements DatabaseEngine {
   private final Path file;
   private final Jdbi jdbi;
   private final StateDatabaseLock lock;
+  private final Optional<Object> inode;
 
   private SqliteEngine(Path file, boolean readOnly, StateDatabaseLock lock) {
     this.file = file;
     this.jdbi = DatabaseEngine.withSharedParser(Jdbi.create(source(file, readOnly)));
     this.lock = lock;
+    this.inode = inodeOf(file);
   }
 
   /// A file that this process owns. If missing it is created, readable by its owner only.
@@ -109,6 +113,27 @@ final class SqliteEngine implements DatabaseEngine {
       statement.execute(sql);
     } catch (SQLException e) {
       throw new TransactionException(e);
+    }
+  }
+
+  /// Open connections keep using a deleted file, and their cache hides an overwritten one.
+  @Override
+  public void probe() throws IOException {
+    if (!inodeOf(file).equals(inode)) {
+      throw new StateDatabaseException(
+          "state database %s was removed or replaced while it was open".formatted(file));
+    }
+    try (var fresh = reader()) {
+      var _ = fresh.select("SELECT count(*) FROM component_version").mapTo(Integer.class).one();
+    }
+  }
+
+  /// Empty if the file is inaccessible, which its first use reports.
+  private static Optional<Object> inodeOf(Path file) {
+    try {
+      return Optional.ofNullable(Files.readAttributes(file, BasicFileAttributes.class).fileKey());
+    } catch (IOException _) {
+      return Optional.empty();
     }
   }
 

@@ -202,11 +202,27 @@ public final class StateDatabase implements AutoCloseable {
       transaction.accept(handle -> engine.hasTable(handle, VERSIONS));
     } catch (RuntimeException e) {
       close();
-      throw e instanceof UncheckedIOException wrapped
-              && wrapped.getCause() instanceof StateDatabaseException refused
-          ? refused
-          : new StateDatabaseException(engine.errorMessage(rootMessage(e)), e);
+      throw unusable(e);
     }
+  }
+
+  /// Checks that the owner can still read the database and begin a write. It writes nothing.
+  ///
+  /// @throws StateDatabaseException if the database is unreachable, damaged, replaced or taken over
+  public void probe() throws IOException {
+    try {
+      engine.probe();
+      write(handle -> engine.hasTable(handle, VERSIONS));
+    } catch (RuntimeException e) {
+      throw unusable(e);
+    }
+  }
+
+  private StateDatabaseException unusable(RuntimeException failure) {
+    return failure instanceof UncheckedIOException wrapped
+            && wrapped.getCause() instanceof StateDatabaseException refused
+        ? refused
+        : new StateDatabaseException(engine.errorMessage(rootMessage(failure)), failure);
   }
 
   private boolean isInitialized() {
@@ -350,11 +366,15 @@ public final class StateDatabase implements AutoCloseable {
     var existed = exists(location);
     switch (location) {
       case SqliteFile(var file) -> {
-        if (existed) {
-          open(file).close(); // fails if it is in use; checkpoints the log
-          Files.move(file, backup);
+        // The old file is not opened, because it may be damaged.
+        try (var _ = StateDatabaseLock.acquire(file)) {
+          for (var suffix : List.of("-wal", "-shm", "")) {
+            if (Files.exists(Path.of(file + suffix))) {
+              Files.move(Path.of(file + suffix), Path.of(backup + suffix));
+            }
+          }
+          Files.move(copy, file);
         }
-        Files.move(copy, file);
       }
       case PostgresDatabase there -> {
         var engine = PostgresEngine.owned(there);

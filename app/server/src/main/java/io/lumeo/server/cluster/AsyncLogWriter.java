@@ -12,12 +12,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 
-/// Writes log records on its own thread, so that a stalled disk or pipe cannot block the event
-/// loop. Thread-safe.
+/// Writes log records on its own thread, so that a stalled disk or pipe cannot block the event loop
+/// or volume I/O. Thread-safe.
 ///
 /// Unlike with Logback's `AsyncAppender`, the caller waits briefly while the destination keeps up,
 /// so that a crash loses nothing, and a full queue drops the oldest records and reports that.
-final class AsyncLogWriter implements AutoCloseable {
+public final class AsyncLogWriter implements AutoCloseable {
   static final int MAX_QUEUED_RECORDS = 8192;
 
   private static final long WRITE_TIMEOUT_MILLIS = 20;
@@ -31,8 +31,10 @@ final class AsyncLogWriter implements AutoCloseable {
   /// The last write that nobody waited for to the end.
   private volatile Future<?> backlog = CompletableFuture.completedFuture(true);
 
+  /// Creates a writer.
+  ///
   /// @param dropNotice returns the record that replaces a number of dropped ones
-  AsyncLogWriter(
+  public AsyncLogWriter(
       Consumer<String> destination, LongFunction<String> dropNotice, Duration closeTimeout) {
     this.destination = destination;
     this.dropNotice = dropNotice;
@@ -48,7 +50,8 @@ final class AsyncLogWriter implements AutoCloseable {
             this::dropOldest);
   }
 
-  void write(String record) {
+  /// Queues a record, and waits at most 20 ms for it to be written.
+  public void write(String record) {
     var written =
         executor.submit(() -> {
           long count = dropped.getAndSet(0);
@@ -56,6 +59,17 @@ final class AsyncLogWriter implements AutoCloseable {
         });
     if (!backlog.isDone() || !awaitBriefly(written)) {
       backlog = written;
+    }
+  }
+
+  /// Waits without a timeout until the destination has caught up.
+  ///
+  /// @throws InterruptedException if the thread is interrupted
+  public void awaitBacklog() throws InterruptedException {
+    while (!backlog.isDone() && !executor.isShutdown()) {
+      if (!awaitBriefly(backlog) && Thread.interrupted()) {
+        throw new InterruptedException();
+      }
     }
   }
 

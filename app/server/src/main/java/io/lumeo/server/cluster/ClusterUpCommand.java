@@ -15,7 +15,7 @@ import io.lumeo.cluster.protocol.ReplicaCounts;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.server.LumeoServer;
 import io.lumeo.server.ServerAgentRuntime;
-import io.lumeo.server.ServerLogFile;
+import io.lumeo.server.ServerLog;
 import io.lumeo.server.ServerOptions;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.config.ConfigurationFile;
@@ -90,7 +90,7 @@ public final class ClusterUpCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     var dir = new ClusterAdminDirectory(directory);
     try (var _ = DirectoryLock.acquire(dir.path());
-        var log = ServerLogFile.begin(directory)) {
+        var log = ServerLog.begin(directory)) {
       boolean isNew = !dir.isInitialized();
       var cluster =
           isNew

@@ -8,7 +8,7 @@ import io.lumeo.cli.ProgressBar;
 import io.lumeo.cluster.backup.ClusterBackupLocation;
 import io.lumeo.cluster.node.RestoreDrill;
 import io.lumeo.common.DurableFiles;
-import io.lumeo.server.ServerLogFile;
+import io.lumeo.server.ServerLog;
 import io.lumeo.service.environment.ProcessEnvironment;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -70,7 +70,7 @@ public final class RestoreDrillCommand implements Callable<Integer> {
     print("drill:   " + Instant.now().truncatedTo(ChronoUnit.SECONDS));
     write(file, "result:  NOT FINISHED\n");
     var directory = scratch != null ? scratch : requireNonNull(file.getParent());
-    try (var _ = ServerLogFile.begin(directory);
+    try (var _ = ServerLog.begin(directory);
         var place = ClusterBackupLocation.of(backup, environment.environment());
         var bar = new ProgressBar(console.err(), console.interactive())) {
       place.reportRetriesTo(bar);

@@ -38,7 +38,7 @@ public final class ComponentSupervisor implements AutoCloseable {
   private final Set<SupervisedComponent> components = new CopyOnWriteArraySet<>();
   private final List<Supplier<List<Problem>>> sources = new CopyOnWriteArrayList<>();
 
-  /// The detail of each logged fault, by component. Only the logging thread uses it.
+  /// The description of each logged fault, by component. Only the logging thread uses it.
   private Map<String, String> logged = Map.of();
 
   /// The pace of supervision.
@@ -77,6 +77,11 @@ public final class ComponentSupervisor implements AutoCloseable {
   public static Problem fault(String component, String reason) {
     return Problem.of(ProblemCode.COMPONENT_FAILED, component, reason)
         .withArguments(Map.of("component", component));
+  }
+
+  /// Returns the line that announces a fault.
+  public static String describe(Problem fault) {
+    return "%s is failing and will be retried: %s".formatted(fault.subject(), fault.detail());
   }
 
   /// Returns one line that describes a failure, also if its message is only a path or null.
@@ -162,10 +167,12 @@ public final class ComponentSupervisor implements AutoCloseable {
   }
 
   private void logChanges() {
-    var current = faults().stream().collect(Collectors.toMap(Problem::subject, Problem::detail));
+    var current =
+        faults().stream()
+            .collect(Collectors.toMap(Problem::subject, ComponentSupervisor::describe));
     current.forEach((name, reason) -> {
       if (!reason.equals(logged.get(name))) {
-        LOG.log(Level.WARNING, "{0} is failing and will be retried: {1}", name, reason);
+        LOG.log(Level.WARNING, reason);
       }
     });
     logged.keySet().stream()

@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
 public final class SupervisedComponent implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(SupervisedComponent.class.getName());
 
+  private static final ScopedValue<SupervisedComponent> CURRENT = ScopedValue.newInstance();
+
   private final String name;
   private final ComponentSupervisor.Action action;
   private final ComponentSupervisor.Timing timing;
@@ -27,6 +29,7 @@ public final class SupervisedComponent implements AutoCloseable {
   private volatile OptionalLong runningSinceNanos = OptionalLong.of(System.nanoTime());
   private volatile @Nullable Throwable failure;
   private volatile boolean isClosed;
+  private volatile String resource = "the disk, mount or server that it uses";
 
   SupervisedComponent(
       String name,
@@ -37,7 +40,19 @@ public final class SupervisedComponent implements AutoCloseable {
     this.action = action;
     this.timing = timing;
     this.onTermination = onTermination;
-    this.thread = Thread.ofPlatform().daemon().name(name).unstarted(this::run);
+    this.thread =
+        Thread.ofPlatform()
+            .daemon()
+            .name(name)
+            .unstarted(() -> ScopedValue.where(CURRENT, this).run(this::run));
+  }
+
+  /// Names what the calling action is about to use, for the message in case it gets stuck. Does
+  /// nothing outside of an action.
+  public static void using(String resource) {
+    if (CURRENT.isBound()) {
+      CURRENT.get().resource = resource;
+    }
   }
 
   /// Waits until the action has run once or is stuck. An interrupt ends the wait and stays set.
@@ -76,8 +91,8 @@ public final class SupervisedComponent implements AutoCloseable {
     var reason =
         isStuck()
             ? Optional.of(
-                "no response for more than %d s; check the disk, mount or server that it uses"
-                    .formatted(timing.timeout().toSeconds()))
+                "no response for more than %d s; check %s"
+                    .formatted(timing.timeout().toSeconds(), resource))
             : Optional.ofNullable(failure).map(ComponentSupervisor::reasonOf);
     return reason.filter(_ -> !isClosed).map(text -> ComponentSupervisor.fault(name, text));
   }

@@ -39,7 +39,7 @@ public final class NbdServerNames {
 
   /// Returns `names`, followed by the host of a listen address unless that is a wildcard.
   public static List<String> including(InetSocketAddress listen, List<String> names) {
-    return listen.getAddress().isAnyLocalAddress()
+    return !listen.isUnresolved() && listen.getAddress().isAnyLocalAddress()
         ? List.copyOf(names)
         : Stream.concat(names.stream(), Stream.of(withoutScope(listen.getHostString()))).toList();
   }

@@ -28,6 +28,9 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.ReportSettings;
 import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.policies.AutoExtendTargetKind;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.reports.ReportData;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -35,11 +38,13 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.ZoneId;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -65,6 +70,9 @@ public final class AgentMonitoring implements MonitoringListener {
   private final InstantSource clock;
   private final Supplier<Configuration> configuration;
   private final List<PeriodicJob> jobs;
+
+  /// Why the last poll failed, by host.
+  private final Map<String, String> pollErrors = new ConcurrentHashMap<>();
 
   /// The dependencies that tests replace.
   ///
@@ -161,6 +169,9 @@ public final class AgentMonitoring implements MonitoringListener {
 
   @Override
   public void onPoll(PollResult result) {
+    pollErrors.compute(
+        result.host().name(),
+        (_, _) -> result instanceof PollResult.Failure failure ? failure.reason() : null);
     var before = monitors.status(result.host().name()).map(HostStatus::inventory);
     monitors.onPoll(result);
     if (before.isPresent() && result instanceof PollResult.Success seen) {
@@ -210,6 +221,35 @@ public final class AgentMonitoring implements MonitoringListener {
   @Override
   public List<PeriodicJob> jobs() {
     return jobs;
+  }
+
+  @Override
+  public void alertOn(Supplier<List<Problem>> faults) {
+    alerts.alertOn(faults);
+  }
+
+  @Override
+  public List<Problem> faults() {
+    var faults = new ArrayList<>(alerting.channelFaults());
+    faults.addAll(checks.faults());
+    for (var host : configuration.get().hosts()) {
+      var reason = pollErrors.get(host.name());
+      if (reason != null) {
+        faults.add(
+            Problem.of(ProblemCode.HOST_DOWN, "system " + host.name(), reason)
+                .withArguments(Map.of("host", host.name())));
+      }
+    }
+    if (alerts.isAuditLogAltered()) {
+      faults.add(
+          Problem.of(
+              ProblemCode.AUDIT_LOG_BROKEN,
+              StatelessAlertSender.AUDIT_LOG,
+              "records are missing or altered; run '%s'"
+                  .formatted(
+                      RemedyAction.VERIFY_AUDIT_LOG.of().withOptions(commandOptions()).command())));
+    }
+    return faults;
   }
 
   @Override

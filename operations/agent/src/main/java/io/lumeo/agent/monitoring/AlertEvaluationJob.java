@@ -16,6 +16,7 @@ import io.lumeo.alerts.metrics.StorageMetrics;
 import io.lumeo.audit.AuditChainStatus;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
+import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.state.StateDatabaseException;
 import io.lumeo.storage.Inventory;
@@ -28,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /// Evaluates the alert rules at the poll interval with the current configuration, sends
@@ -43,7 +45,8 @@ final class AlertEvaluationJob implements PeriodicJob {
   private final OperationMetrics operations;
   private final DeadMansSwitchSender pings;
   private final ReentrantLock evaluating = new ReentrantLock();
-  private volatile boolean isAuditLogAltered;
+
+  private volatile Supplier<List<Problem>> faults = List::of;
 
   /// The inputs of an evaluation besides the agent's state.
   ///
@@ -84,7 +87,14 @@ final class AlertEvaluationJob implements PeriodicJob {
     if (found instanceof AuditChainStatus.Intact intact) {
       PendingAuditedChange.closeAbandoned(state.audit(), intact.withoutOutcome());
     }
-    isAuditLogAltered = found instanceof AuditChainStatus.Broken;
+  }
+
+  void alertOn(Supplier<List<Problem>> componentFaults) {
+    faults = componentFaults;
+  }
+
+  boolean isAuditLogAltered() {
+    return state.audit().isKnownBroken();
   }
 
   @Override
@@ -177,11 +187,12 @@ final class AlertEvaluationJob implements PeriodicJob {
     seen.add(Metric.BUILD_INFO.of(Map.of("version", inputs.version()), 1));
     seen.addAll(operations.observations(hosts));
     seen.addAll(alerting.observations());
+    seen.addAll(StatelessAlertSender.samples(faults.get(), false));
     return seen;
   }
 
   private boolean isAuditLogBroken(List<String> hosts) {
-    return isAuditLogAltered
+    return isAuditLogAltered()
         || alerting.isStateBehind()
         || hosts.stream()
             .flatMap(host -> state.problems().of(host).stream())

@@ -10,8 +10,11 @@ import io.lumeo.alerts.DisplayedHealthStatus;
 import io.lumeo.alerts.HealthOverview;
 import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.alerts.metrics.StorageMetrics;
+import io.lumeo.common.supervisor.ComponentSupervisor;
+import io.lumeo.common.supervisor.IsolatedTaskRunner;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.policies.GrowthRule;
+import io.lumeo.problem.Problem;
 import io.lumeo.problem.Severity;
 import io.lumeo.reports.doctor.HealthChecker;
 import io.lumeo.storage.Inventory;
@@ -41,6 +44,8 @@ final class HealthCheckJob implements PeriodicJob {
   private static final Duration RECHECK_INTERVAL = Duration.ofMinutes(1);
 
   private final HostMonitorRegistry monitors;
+  private final IsolatedTaskRunner<String> checks =
+      new IsolatedTaskRunner<>("health check", RECHECK_INTERVAL);
   private final Supplier<Configuration> configuration;
   private final Map<String, Instant> due = new ConcurrentHashMap<>();
   private final Map<String, List<MetricSample>> found = new ConcurrentHashMap<>();
@@ -73,7 +78,7 @@ final class HealthCheckJob implements PeriodicJob {
               || !at.isAfter(now)
               || wasClockSetBack
               || host.lastPoll().host().system().isInventoryCheap())) {
-        check(host.lastPoll().host(), now);
+        checks.run(List.of(host.host()), _ -> check(host.lastPoll().host(), now));
       }
     }
     return now.plus(
@@ -105,6 +110,15 @@ final class HealthCheckJob implements PeriodicJob {
             .filter(health -> DisplayedHealthStatus.of(health) != DisplayedHealthStatus.OK)
             .toList();
     return !now.equals(Objects.requireNonNullElse(unhealthy.put(host.host(), now), List.of()));
+  }
+
+  /// The checks that hang.
+  List<Problem> faults() {
+    return checks.running(INTERVAL).stream()
+        .map(host ->
+            ComponentSupervisor.fault(
+                "health check of " + host, "it does not end; check the system's disks and mounts"))
+        .toList();
   }
 
   /// The results of a host's last health check.

@@ -35,11 +35,6 @@ public final class SystemdNotifier {
     return of(name -> Optional.ofNullable(System.getenv(name)), LocalCommandRunner.direct());
   }
 
-  /// Returns a notifier for a process without a supervisor.
-  public static SystemdNotifier none() {
-    return of(_ -> Optional.empty(), LocalCommandRunner.direct());
-  }
-
   /// The supervisor named in the environment, per sd_notify(3) and sd_watchdog_enabled(3).
   ///
   /// @param commands run programs on this host, as children of this process
@@ -61,6 +56,11 @@ public final class SystemdNotifier {
   /// @throws InterruptedException if the thread is interrupted
   public void ready(String status) throws InterruptedException {
     send("--ready", "--status=" + status);
+  }
+
+  /// Sets the line that `systemctl status` shows.
+  void status(String status) throws InterruptedException {
+    send("--status=" + status);
   }
 
   /// Feeds the watchdog; repeat within [#within].

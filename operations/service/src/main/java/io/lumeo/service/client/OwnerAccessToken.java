@@ -62,8 +62,13 @@ public final class OwnerAccessToken {
     }
   }
 
-  /// Creates a token that no client can use, for a server that has no space to write one to
-  /// `directory`.
+  /// Returns whether a server has created a token in `directory`.
+  public static boolean existsIn(Path directory) {
+    return Files.exists(directory.resolve(FILE));
+  }
+
+  /// Creates a token that no client can use, for a server whose token file in `directory` is
+  /// unusable.
   ///
   /// @throws IOException if the directory's owner cannot be read
   public static OwnerAccessToken ephemeral(Path directory) throws IOException {
@@ -74,7 +79,7 @@ public final class OwnerAccessToken {
       throws StorageException {
     if (!OWNER_ONLY.containsAll(permissions)) {
       throw new StorageException.InvalidArgument(
-          "%s is readable by other users (%s); delete it and restart to create a new token"
+          "%s is readable by other users (%s); delete it, and the server creates a new token"
               .formatted(file, PosixFilePermissions.toString(permissions)));
     }
   }
@@ -93,7 +98,7 @@ public final class OwnerAccessToken {
     if (!text.matches("[0-9a-f]{64}")) {
       throw new StorageException.InvalidArgument(
           directory.resolve(FILE)
-              + " does not contain a valid token; stop the server, delete the file and restart");
+              + " does not contain a valid token; delete the file, and the server creates a new one");
     }
     // Another user could have put any file of root's in its place since it was read.
     var isForeign = dir.foreignOwner().isPresent();

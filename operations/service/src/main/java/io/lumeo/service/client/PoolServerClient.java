@@ -10,6 +10,8 @@ import io.lumeo.nbd.SocketAddressFormatter;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.pools.NbdExportView;
 import io.lumeo.pools.PoolStatusLineView;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemView;
 import io.lumeo.problem.Remedy;
 import io.lumeo.service.client.RemoteDriverMessages.LoginLinkView;
 import io.lumeo.storage.StorageSystemException;
@@ -96,6 +98,16 @@ public final class PoolServerClient {
   public String signInLink() throws StorageSystemException {
     var path = post("/api/v1/links", null, LoginLinkView.class).path();
     return "http://" + SocketAddressFormatter.format(server.rest()) + path;
+  }
+
+  /// The server's components that have failed or are stuck.
+  ///
+  /// @throws StorageSystemException if the server is unreachable or returns an error
+  public List<Problem> faults() throws StorageSystemException {
+    return list("/api/v1/faults", ProblemView.class).stream()
+        .map(view ->
+            Problem.of(view.code(), view.subject(), view.detail()).withArguments(view.arguments()))
+        .toList();
   }
 
   /// The kernel's status line of the pool.

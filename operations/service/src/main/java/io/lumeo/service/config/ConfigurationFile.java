@@ -59,19 +59,22 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
   /// @throws IOException if that update fails
   public static ConfigurationFile of(@Nullable Path named, ProcessEnvironment environment)
       throws IOException {
-    var file =
-        new ConfigurationFile(
-            named != null
-                ? named
-                : environment
-                    .environment()
-                    .apply("LUMEO_CONFIG")
-                    .map(Path::of)
-                    .orElse(environment.defaultConfiguration()));
+    var file = new ConfigurationFile(pathOf(named, environment));
     if (file.pool().isPresent() && Files.exists(file.path)) {
       PoolConfigFiles.relocateIfMoved(file.pool().get());
     }
     return file;
+  }
+
+  /// Returns the path that [#of] selects, without accessing any file.
+  public static Path pathOf(@Nullable Path named, ProcessEnvironment environment) {
+    return named != null
+        ? named
+        : environment
+            .environment()
+            .apply("LUMEO_CONFIG")
+            .map(Path::of)
+            .orElse(environment.defaultConfiguration());
   }
 
   /// The directory of the pool whose own configuration this is.

@@ -1,6 +1,7 @@
 package io.lumeo.service.inventory;
 
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.supervisor.ComponentSupervisor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.RemedyAction;
@@ -51,7 +52,7 @@ public record InventoryService(ServiceContext context) {
   public record HostInventory(
       Inventory inventory, Map<String, String> usageLevels, RemedyCommandTarget commands) {}
 
-  /// Lists pools. It first warns about attached volumes with problems, because their pools may not
+  /// Lists pools. It first warns about failing mounts and server components, because pools may not
   /// answer.
   ///
   /// @throws StorageSystemException if the system cannot be read or the object does not exist
@@ -65,6 +66,10 @@ public record InventoryService(ServiceContext context) {
             "%s; run '%s'".formatted(problem.detail(), RemedyAction.DIAGNOSE.of().command()));
       }
     }
+    context
+        .observer()
+        .serverFaults(address == null ? "" : address.system())
+        .forEach(fault -> context.warn(ComponentSupervisor.describe(fault)));
     var path = address == null ? "" : address.path();
     return list(
         address,

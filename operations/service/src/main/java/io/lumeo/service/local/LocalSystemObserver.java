@@ -61,6 +61,11 @@ record LocalSystemObserver(LocalServiceContext context) implements SystemObserve
   }
 
   @Override
+  public List<Problem> serverFaults(String system) {
+    return new ServerFaultQuery(context.environment(), selector()).run(system);
+  }
+
+  @Override
   public List<AlertDetails> alerts(@Nullable String system)
       throws StorageSystemException, IOException {
     var only = system == null ? null : context.findConfiguredHost(system);

@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Checks systems for problems and suggests remedies. It changes nothing.
 public record DoctorService(ServiceContext context) {
-  /// How long the systems may take while a mount is waiting, since its cause may block them too.
+
+  /// How long the systems may take while a mount or a component hangs, which may block them too.
   private static final Duration OUTAGE_TIMEOUT = Duration.ofSeconds(15);
 
   /// The problems of the systems that answered.
@@ -57,21 +58,28 @@ public record DoctorService(ServiceContext context) {
   /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
   public DoctorResult examine(String name) throws StorageSystemException, IOException {
-    var attachments = context.observer().attachmentProblems(name);
-    if (attachments.stream().allMatch(it -> it.code() == ProblemCode.LVM_SCANS_VOLUMES)) {
-      return withProblems(examineSystems(name), attachments);
+    var known = new ArrayList<>(context.observer().attachmentProblems(name));
+    // The systems and their backups are examined afresh.
+    context.observer().serverFaults(name).stream()
+        .filter(it -> it.code() != ProblemCode.HOST_DOWN && it.code() != ProblemCode.BACKUP_FAILED)
+        .forEach(known::add);
+    if (known.stream().allMatch(it -> it.code() == ProblemCode.LVM_SCANS_VOLUMES)) {
+      return withProblems(examineSystems(name), known);
     }
     var systems =
-        attachments.stream().noneMatch(it -> it.code() == ProblemCode.MOUNT_WAITING)
+        known.stream()
+                .noneMatch(it ->
+                    it.code() == ProblemCode.MOUNT_WAITING
+                        || it.code() == ProblemCode.COMPONENT_FAILED)
             ? examineOrFailure(name)
             : new BoundedProbes(OUTAGE_TIMEOUT)
                 .ask(name, () -> examineOrFailure(name))
                 .orElseGet(() ->
                     failed(
                         new StorageSystemException.TimedOut(
-                            "only the attached volumes were checked, because the storage did not answer within %d s; check its server"
+                            "the storage and its backups were not checked, because they did not answer within %d s; fix the problems above first"
                                 .formatted(OUTAGE_TIMEOUT.toSeconds()))));
-    return withProblems(systems, attachments);
+    return withProblems(systems, known);
   }
 
   /// Adds the problems that no system has reported.

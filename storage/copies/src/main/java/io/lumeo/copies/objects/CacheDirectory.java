@@ -20,7 +20,7 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// The private directory for this user's caches of repositories. Thread-safe.
+/// The private directory for this user's caches. Thread-safe.
 ///
 /// @param candidates in order of preference
 public record CacheDirectory(List<Path> candidates) {
@@ -34,6 +34,11 @@ public record CacheDirectory(List<Path> candidates) {
   /// Follows systemd and the XDG specification. After `sudo -E`, the variables name another user's
   /// directories, so the account's own home comes last.
   static CacheDirectory of(Function<String, Optional<String>> environment) {
+    return of(environment, "repositories");
+  }
+
+  /// Returns the subdirectory for another kind of cached files.
+  public static CacheDirectory of(Function<String, Optional<String>> environment, String kind) {
     Function<String, Optional<Path>> variable =
         name -> environment.apply(name).filter(value -> !value.isEmpty()).map(Path::of);
     var chosen = variable.apply("LUMEO_CACHE_DIR");
@@ -51,8 +56,21 @@ public record CacheDirectory(List<Path> candidates) {
     return new CacheDirectory(
         candidates
             .flatMap(Optional::stream)
-            .map(path -> path.toAbsolutePath().resolve("repositories"))
+            .map(path -> path.toAbsolutePath().resolve(kind))
             .toList());
+  }
+
+  /// Creates the directory; empty if no candidate is usable.
+  public Optional<Path> create() {
+    for (var directory : candidates) {
+      try {
+        createPrivate(directory);
+        return Optional.of(directory);
+      } catch (IOException e) {
+        logUnusable(directory, e);
+      }
+    }
+    return Optional.empty();
   }
 
   /// Finds or creates a database file, and deletes those that have long been unused.
@@ -67,11 +85,15 @@ public record CacheDirectory(List<Path> candidates) {
         createPrivate(directory);
         return Optional.of(database(directory, name, replace));
       } catch (IOException | DirectoryIteratorException e) {
-        System.getLogger(CacheDirectory.class.getName())
-            .log(System.Logger.Level.DEBUG, "cannot keep a cache in " + directory, e);
+        logUnusable(directory, e);
       }
     }
     return Optional.empty();
+  }
+
+  private static void logUnusable(Path directory, Exception reason) {
+    System.getLogger(CacheDirectory.class.getName())
+        .log(System.Logger.Level.DEBUG, "cannot keep a cache in " + directory, reason);
   }
 
   private static Path database(Path directory, String name, boolean replace) throws IOException {

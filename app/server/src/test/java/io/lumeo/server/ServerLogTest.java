@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
 @Isolated("a process has one log file")
-class ServerLogFileTest {
+class ServerLogTest {
   @TempDir Path directory;
 
   @Test
@@ -34,7 +34,7 @@ class ServerLogFileTest {
     logger.setLevel(Level.INFO);
     logger.addAppender(appender);
 
-    try (var log = ServerLogFile.begin(directory)) {
+    try (var log = ServerLog.begin(directory)) {
       logger.info("starting");
       assertThat(directory).isEmptyDirectory();
       log.open();
@@ -42,7 +42,7 @@ class ServerLogFileTest {
     }
     logger.info("afterwards");
 
-    assertThat(directory.resolve(ServerLogFile.NAME)).content().contains("starting", "nearly full");
+    assertThat(directory.resolve(ServerLog.NAME)).content().contains("starting", "nearly full");
     assertThat(console.toString(StandardCharsets.UTF_8))
         .startsWith("warning: nearly full\n{")
         .contains("afterwards")
@@ -51,20 +51,20 @@ class ServerLogFileTest {
 
   @Test
   void itIsBounded() throws IOException {
-    try (var log = ServerLogFile.begin(directory)) {
+    try (var log = ServerLog.begin(directory)) {
       log.open();
       for (int i = 0; i < 5; i++) {
-        log.write(new byte[ServerLogFile.MAX_BYTES / 2]);
+        log.write(new byte[ServerLog.MAX_BYTES / 2]);
       }
     }
-    assertThat(directory.resolve(ServerLogFile.NAME)).hasSize(ServerLogFile.MAX_BYTES / 2);
-    assertThat(directory.resolve(ServerLogFile.NAME + ".1")).hasSize(ServerLogFile.MAX_BYTES);
+    assertThat(directory.resolve(ServerLog.NAME)).hasSize(ServerLog.MAX_BYTES / 2);
+    assertThat(directory.resolve(ServerLog.NAME + ".1")).hasSize(ServerLog.MAX_BYTES);
   }
 
   @Test
   void aLinkIsNotFollowed() throws IOException {
-    Files.createSymbolicLink(directory.resolve(ServerLogFile.NAME), directory.resolve("victim"));
-    try (var log = ServerLogFile.begin(directory)) {
+    Files.createSymbolicLink(directory.resolve(ServerLog.NAME), directory.resolve("victim"));
+    try (var log = ServerLog.begin(directory)) {
       assertThatThrownBy(log::open).isInstanceOf(StorageException.Denied.class);
     }
     assertThat(directory.resolve("victim")).doesNotExist();

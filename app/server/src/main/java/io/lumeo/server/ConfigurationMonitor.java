@@ -1,0 +1,145 @@
+package io.lumeo.server;
+
+import io.lumeo.agent.monitoring.StatelessAlertSender;
+import io.lumeo.common.supervisor.ComponentSupervisor;
+import io.lumeo.common.supervisor.SupervisedComponent;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.ConfigurationDirectory;
+import io.lumeo.configuration.SecretReader;
+import io.lumeo.configuration.syntax.ConfigSourceFile;
+import io.lumeo.service.config.ConfigurationFile;
+import io.lumeo.service.config.LastValidConfiguration;
+import io.lumeo.service.config.PoolConfigFiles;
+import io.lumeo.service.environment.ProcessEnvironment;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Supervises a server's configuration files, and opens its agent with them.
+///
+/// Unusable files are a fault at once, and not only at the next reload or boot. A server that
+/// starts with them continues from the [LastValidConfiguration], and reloads when they have been
+/// fixed. Thread-safe.
+final class ConfigurationMonitor implements ServerAgentRuntime.Factory {
+  private final Path initialFile;
+  private final boolean isInPool;
+  private final ProcessEnvironment environment;
+  private final ComponentSupervisor supervisor;
+
+  private volatile Optional<ServedPool> pool = Optional.empty();
+  private volatile @Nullable SupervisedComponent files;
+  private volatile List<ConfigSourceFile> validSources = List.of();
+
+  /// The configuration whose channels get the alerts that the agent cannot send.
+  private volatile @Nullable Supplier<Configuration> active;
+
+  /// The agent that has not read the files yet.
+  private final AtomicReference<@Nullable ServerAgentRuntime> resumed = new AtomicReference<>();
+
+  /// @param isInPool whether `file` is the generated one in the served directory
+  ConfigurationMonitor(
+      Path file, boolean isInPool, ProcessEnvironment environment, ComponentSupervisor supervisor) {
+    this.initialFile = file.toAbsolutePath().normalize();
+    this.isInPool = isInPool;
+    this.environment = environment;
+    this.supervisor = supervisor;
+  }
+
+  /// The configuration in the files, or else the last valid one.
+  ///
+  /// @throws IOException that says why the files are unusable, if there is neither
+  Configuration read() throws IOException {
+    var fallback = fallback();
+    return fallback.isPresent() ? fallback.get() : readFiles();
+  }
+
+  @Override
+  public Optional<ServerAgentRuntime> open(Optional<ServedPool> served) throws IOException {
+    pool = served;
+    if (isInPool) {
+      var directory = served.orElseThrow().directory();
+      try {
+        PoolConfigFiles.prepare(directory);
+      } catch (IOException e) {
+        throw ManagementApi.inDirectory(directory, e);
+      }
+    }
+    var fallback = fallback();
+    var configuration = fallback.isPresent() ? fallback.get() : readFiles();
+    active = () -> configuration;
+    var runtime =
+        ServerAgentRuntime.open(file(), configuration, fallback.isPresent(), environment, served);
+    active = runtime::configuration;
+    resumed.set(fallback.isPresent() ? runtime : null);
+    return Optional.of(isInPool ? runtime : runtime.allowRemoteAccess());
+  }
+
+  /// Files that hang are not read a second time.
+  private Optional<Configuration> fallback() {
+    return supervise().fault().flatMap(_ -> lastValid().find());
+  }
+
+  private synchronized SupervisedComponent supervise() {
+    var component = files;
+    if (component == null) {
+      component = supervisor.supervise("configuration", this::check);
+      files = component;
+      component.awaitFirstRun();
+      supervisor.supervise("configuration copy", this::saveCopy);
+      var sender =
+          new StatelessAlertSender(new SecretReader(environment.environment()), environment.time());
+      supervisor.supervise(
+          "alerts without state",
+          () ->
+              Optional.ofNullable(active)
+                  .ifPresent(current -> sender.send(current.get(), supervisor.faults())));
+    }
+    return component;
+  }
+
+  private Configuration readFiles() throws IOException {
+    return isInPool
+        ? new PoolDirectoryConfig(pool.orElseThrow().directory()).read()
+        : ConfigurationFile.of(file(), environment).read();
+  }
+
+  private void check() throws IOException {
+    var file = file();
+    SupervisedComponent.using("the file system of " + file);
+    if (Files.notExists(file)) {
+      throw new NoSuchFileException(file.toString());
+    }
+    var sources = new ConfigurationDirectory(file).read();
+    if (sources.equals(validSources)) {
+      // Unchanged for a whole interval, so no editor is still writing.
+      Optional.ofNullable(resumed.getAndSet(null)).ifPresent(ServerAgentRuntime::reload);
+    } else if (sources.getFirst().text().isEmpty()) {
+      throw new IOException(file + " is empty, as after a write to a full disk; restore it");
+    } else {
+      var _ = new ConfigurationFile(file).parse(sources);
+      validSources = sources;
+    }
+  }
+
+  private void saveCopy() throws IOException {
+    var sources = validSources;
+    if (!sources.isEmpty()) {
+      SupervisedComponent.using(isInPool ? "the pool's state directory" : "the cache directory");
+      lastValid().save(sources);
+    }
+  }
+
+  private LastValidConfiguration lastValid() {
+    return new LastValidConfiguration(file(), isInPool, environment);
+  }
+
+  private Path file() {
+    return pool.map(served -> served.currentPathOf(initialFile)).orElse(initialFile);
+  }
+}
