@@ -51,7 +51,7 @@ public final class LocalCommandRunner implements CommandRunner {
     var line = new ArrayList<>(command.arguments());
     line.set(0, find(command));
     return new ProcessRunner(command, host(), command.timeout(), ProcessTerminator.BY_SIGNALS)
-        .run(builder(command, line));
+        .run(builder(command, OomScoreReset.OF_THIS_PROCESS.wrap(line)));
   }
 
   /// Java would search its own PATH, which may lack the sbin directories.
