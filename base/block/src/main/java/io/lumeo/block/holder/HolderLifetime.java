@@ -67,6 +67,16 @@ public record HolderLifetime(String boot, long scope, long pid, long startTicks,
     }
   }
 
+  /// Whether the two may describe the same client. A server in a container cannot see the process
+  /// of a guest outside it. The scope is then only the server's own, and changes when it restarts.
+  boolean isIndistinguishableFrom(HolderLifetime other) {
+    return equals(other) || (isOnlyBoot() && other.isOnlyBoot() && boot.equals(other.boot));
+  }
+
+  private boolean isOnlyBoot() {
+    return pid == 0 && path.isEmpty();
+  }
+
   private boolean isZombieOrSuccessor(List<String> status) {
     return status.getFirst().equals("Z")
         || (startTicks != 0 && startTicks != Long.parseLong(status.get(START_FIELD)));

@@ -11,7 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.NoSuchElementException;
-import java.util.Objects;
 import java.util.StringJoiner;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -107,8 +106,9 @@ public record VolumeHolder(
     return kind == other.kind
         && client.equals(other.client)
         && machine.equals(other.machine)
-        && Objects.equals(lifetime, other.lifetime)
-        && (lifetime != null || host.equals(other.host));
+        && (lifetime == null
+            ? other.lifetime == null && host.equals(other.host)
+            : other.lifetime != null && lifetime.isIndistinguishableFrom(other.lifetime));
   }
 
   /// Whether the server with this gateway name, on this host, can prove that the holder is gone.

@@ -38,6 +38,26 @@ class VolumeHoldersTest {
   }
 
   @Test
+  void aGuestKeepsItsEntryWhenTheContainerOfItsServerRestarts() throws IOException {
+    var before = VolumeHolder.decode("1:GUEST:WRITER:local:old::::NONE:::boot:4026532001:0:0:");
+    var after = VolumeHolder.decode("2:GUEST:WRITER:local:new::::NONE:::boot:4026532002:0:0:");
+    var holders = VolumeHolders.NONE.open("v", before, Set.of());
+
+    assertThat(holders.open("v", after, Set.of())).isEqualTo(holders);
+    assertThat(holders.open("v", after, Set.of("1")).entries())
+        .extracting(VolumeHolder::access)
+        .containsExactly(Access.WRITER, Access.STANDBY);
+    assertThat(holders.detach(_ -> true).blocking(after)).isPresent();
+    assertThat(
+            List.of(
+                after.encode().replace("boot", "later"),
+                after.encode().replace(":0:0:", ":7:9:"),
+                after.encode().replace("local", "other")))
+        .map(VolumeHolder::decode)
+        .noneMatch(before::hasSameOrigin);
+  }
+
+  @Test
   void neitherOfTwoIndistinguishableGuestsWritesOnceOneWasRefused() throws IOException {
     var both =
         VolumeHolders.NONE
