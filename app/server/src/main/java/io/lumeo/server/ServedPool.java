@@ -17,6 +17,7 @@ import io.lumeo.pools.NbdExportView;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolLockWaiter;
 import io.lumeo.service.client.RunningServerInfo;
+import io.lumeo.service.client.ServedPoolMarker;
 import io.lumeo.service.move.PoolDirectoryMove;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.thin.PoolEvent;
@@ -128,10 +129,13 @@ public final class ServedPool implements Closeable {
 
   private static ThinVolumeManager openExisting(ServerOptions options) throws IOException {
     rejectServed(options.directory());
-    return PoolLockWaiter.await(() ->
-        options.format().isReadOnly()
-            ? ThinVolumeManager.openReadOnly(options.files())
-            : ThinVolumeManager.openWithoutReclaim(options.files()));
+    return PoolLockWaiter.takeOver(
+        options.files(),
+        () -> ServedPoolMarker.isServed(options.files()),
+        () ->
+            options.format().isReadOnly()
+                ? ThinVolumeManager.openReadOnly(options.files())
+                : ThinVolumeManager.openWithoutReclaim(options.files()));
   }
 
   private NbdServer startNbd() throws IOException {

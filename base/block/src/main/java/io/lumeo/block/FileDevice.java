@@ -223,6 +223,18 @@ public final class FileDevice implements BlockDevice {
     return descriptor.path();
   }
 
+  /// Returns whether a process holds the [lock][#lockExclusively] of a file or device.
+  ///
+  /// @throws IOException if it cannot be opened
+  public static boolean isLocked(Path path) throws IOException {
+    var probe = new NativeFileHandle(path, LinuxSyscalls.O_RDONLY);
+    try {
+      return probe.lock(LinuxSyscalls.LOCK_EX | LinuxSyscalls.LOCK_NB) == -Errno.EAGAIN;
+    } finally {
+      probe.close();
+    }
+  }
+
   /// Takes an exclusive advisory lock, effective within and across processes, until this device is
   /// closed; see [DeviceLock]. Also claims a read-only block device; a writable one was claimed
   /// when it was opened.

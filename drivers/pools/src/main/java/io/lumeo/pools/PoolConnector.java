@@ -14,6 +14,11 @@ public interface PoolConnector {
   /// Returns the command-line options that select the pool: `--dir /srv/pool`.
   List<String> options();
 
+  /// Returns whether an open pool is to be closed when a server [asks][PoolHandoverRequest] for it.
+  default boolean yieldsToServer() {
+    return false;
+  }
+
   /// How long planning waits for a volume's clients to disconnect.
   default Duration clientGrace() {
     return Duration.ZERO;

@@ -6,6 +6,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.pools.SharedPoolConnection.PoolTask;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.IoExceptionMapper;
 import io.lumeo.storage.ReclaimableSnapshotSpace;
@@ -141,6 +142,11 @@ public final class PoolStorageSystem implements StorageSystem {
   @Override
   public Closeable keepOpen() throws IOException {
     return connections.acquire();
+  }
+
+  /// Returns whether a starting server has taken the pool since this system last opened it.
+  public boolean isHandedOver() {
+    return connections.isHandedOver();
   }
 
   @Override
@@ -293,17 +299,21 @@ public final class PoolStorageSystem implements StorageSystem {
   }
 
   /// Opens ranges of a volume for a transfer. An unserved pool stays open, and locked against other
-  /// processes, until the result is closed.
+  /// processes, until the result is closed or a server starts.
   @Override
   public VolumeRangeChannel open(String volume, List<VolumeRange> parts, boolean writable)
       throws StorageSystemException {
     try {
       var use = connections.acquire();
       try {
-        var found = PoolChangeValidator.requireVolume(readState(use.pool()), volume);
-        BlockDeviceRangeChannel.checkAccess(found.name(), found.tags(), writable);
-        return new BlockDeviceRangeChannel(
-            found.name(), use.pool().volumes().open(found.id()), use, parts);
+        return use.call(pool -> {
+          var found = PoolChangeValidator.requireVolume(readState(pool), volume);
+          BlockDeviceRangeChannel.checkAccess(found.name(), found.tags(), writable);
+          return new PoolRangeChannel(
+              new BlockDeviceRangeChannel(
+                  found.name(), pool.volumes().open(found.id()), () -> {}, parts),
+              use);
+        });
       } catch (IOException | StorageSystemException | RuntimeException e) {
         use.close();
         throw e;
@@ -346,6 +356,10 @@ public final class PoolStorageSystem implements StorageSystem {
 
   @Override
   public boolean repair(String volume, DataRepair repair) throws StorageSystemException {
+    return changePool(_ -> repairRange(volume, repair));
+  }
+
+  private boolean repairRange(String volume, DataRepair repair) throws StorageSystemException {
     if (repair.damaged().equals(DataChecksums.UNMAPPED)) {
       return withPool(pool -> {
         pool.volumes()
@@ -432,15 +446,19 @@ public final class PoolStorageSystem implements StorageSystem {
     }
   }
 
-  @FunctionalInterface
-  private interface PoolTask<T> {
-    T run(PoolHandle pool) throws StorageSystemException, IOException;
+  /// Like [#withPool], but a starting server waits for the end of `work`.
+  private <T> T changePool(PoolTask<T> work) throws StorageSystemException {
+    try (var use = connections.acquire()) {
+      return use.change(work);
+    } catch (IOException e) {
+      throw IoExceptionMapper.map("reach the pool of " + name, e);
+    }
   }
 
   /// Opens the pool for the time of `work`.
   private <T> T withPool(PoolTask<T> work) throws StorageSystemException {
     try (var use = connections.acquire()) {
-      return work.run(use.pool());
+      return use.call(work);
     } catch (IOException e) {
       throw IoExceptionMapper.map("reach the pool of " + name, e);
     }
@@ -500,13 +518,13 @@ public final class PoolStorageSystem implements StorageSystem {
           var state = stateFor(plan.change(), pool);
           return run(pool, state, replan(plan, state), progress);
         };
-    return PoolPlanner.needsLock(plan.change()) ? locked(plan.pool(), work) : withPool(work);
+    return PoolPlanner.needsLock(plan.change()) ? locked(plan.pool(), work) : changePool(work);
   }
 
   private PlanOutcome locked(String uuid, PoolTask<PlanOutcome> work)
       throws StorageSystemException {
     try (var _ = locks.acquire(uuid, "the pool of " + name)) {
-      return withPool(work);
+      return changePool(work);
     }
   }
 
@@ -600,7 +618,7 @@ public final class PoolStorageSystem implements StorageSystem {
       if (entry.isEmpty()) {
         return PlanOutcome.alreadyFinished(plan.id());
       }
-      return withPool(pool -> {
+      return changePool(pool -> {
         var state = readState(pool);
         PoolChangeValidator.requirePool(state, plan.pool());
         return recovery.apply(execution(pool, progress, entry.get(), state));

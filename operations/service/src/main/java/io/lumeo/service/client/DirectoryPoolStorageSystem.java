@@ -2,15 +2,23 @@ package io.lumeo.service.client;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.RetryWindow;
 import io.lumeo.pools.PoolConnector;
 import io.lumeo.pools.PoolHandle;
+import io.lumeo.pools.PoolHandoverRequest;
 import io.lumeo.pools.PoolLockWaiter;
 import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.IoExceptionMapper;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.ForwardingRangeChannel;
+import io.lumeo.storage.content.MappedRange;
+import io.lumeo.storage.content.SnapshotInspectionReport;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.content.VolumeFileSystemInspector;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.content.VolumeRangeChannel;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanOutcome;
@@ -20,15 +28,22 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
 /// The `StorageSystem` for a pool directory. It uses the pool's server if one is running, and
 /// otherwise the pool's files. The choice is made per call, so a server may start or stop between
-/// calls. Thread-safe.
+/// calls. A server that starts during a call or a transfer takes the pool, and the work continues
+/// through it. Thread-safe.
 public final class DirectoryPoolStorageSystem extends ForwardingStorageSystem {
+  /// How long a server that has taken the pool may need to start its API.
+  private static final Duration SERVER_START = Duration.ofMinutes(1);
+
   private final Path directory;
   private final PoolStorageSystem local;
 
@@ -77,6 +92,11 @@ public final class DirectoryPoolStorageSystem extends ForwardingStorageSystem {
       }
 
       @Override
+      public boolean yieldsToServer() {
+        return true;
+      }
+
+      @Override
       public List<String> options() {
         return List.of("--dir", directory.toString());
       }
@@ -97,6 +117,11 @@ public final class DirectoryPoolStorageSystem extends ForwardingStorageSystem {
                   "create one with '{command}', or specify its directory with --dir or as"
                       + " the host's 'directory' in the configuration"));
     }
+    if (PoolHandoverRequest.isPending(files)) {
+      throw new StorageException.Busy(
+          "a starting server is waiting for the pool in %s; see its log, and try again"
+              .formatted(directory));
+    }
     return Optional.of(PoolHandle.open(files));
   }
 
@@ -110,8 +135,57 @@ public final class DirectoryPoolStorageSystem extends ForwardingStorageSystem {
       return operation.apply(local);
     } catch (StorageSystemException.Busy busy) {
       // A starting server may have locked the files.
-      return operation.apply(findServer().orElseThrow(() -> busy));
+      return operation.apply(awaitServer(busy));
     }
+  }
+
+  private RemotePoolStorageSystem awaitServer(StorageSystemException.Busy busy)
+      throws StorageSystemException {
+    var waiting = new RetryWindow(SERVER_START, Duration.ofMillis(100));
+    var server = findServer();
+    while (server.isEmpty() && local.isHandedOver() && waiting.awaitNextAttempt()) {
+      server = findServer();
+    }
+    return server.orElseThrow(() -> busy);
+  }
+
+  @Override
+  public VolumeRangeChannel open(String volume, List<VolumeRange> parts, boolean writable)
+      throws StorageSystemException {
+    return forward(target -> {
+      var channel = target.open(volume, parts, writable);
+      return target.equals(local) ? new ResumingChannel(channel, volume, parts, writable) : channel;
+    });
+  }
+
+  /// Visits each mapping once, also if a server takes over.
+  @Override
+  public void mappings(String volume, VolumeRange range, Consumer<MappedRange> visitor)
+      throws StorageSystemException {
+    var next = new AtomicLong(range.offset());
+    forward(target -> {
+      if (next.get() < range.end()) {
+        target.mappings(
+            volume,
+            new VolumeRange(next.get(), range.end() - next.get()),
+            mapping -> {
+              visitor.accept(mapping);
+              next.set(mapping.end());
+            });
+      }
+      return true;
+    });
+  }
+
+  /// Inspects a snapshot. It is not repeated if a server takes over, because it runs the user's
+  /// commands.
+  @Override
+  public SnapshotInspectionReport inspect(
+      SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageSystemException {
+    var server = findServer();
+    return server.isPresent()
+        ? server.get().inspect(request, progress)
+        : local.inspect(request, progress);
   }
 
   private Optional<RemotePoolStorageSystem> findServer() throws StorageSystemException {
@@ -186,5 +260,47 @@ public final class DirectoryPoolStorageSystem extends ForwardingStorageSystem {
       }
       return change.apply(target);
     });
+  }
+
+  /// A channel to the pool's files that continues through a server that takes them.
+  private final class ResumingChannel extends ForwardingRangeChannel {
+    private final String volume;
+    private final List<VolumeRange> parts;
+    private final boolean writable;
+    private VolumeRangeChannel current;
+
+    ResumingChannel(
+        VolumeRangeChannel first, String volume, List<VolumeRange> parts, boolean writable) {
+      super(first.sizeBytes());
+      this.current = first;
+      this.volume = volume;
+      this.parts = parts;
+      this.writable = writable;
+    }
+
+    @Override
+    public void close() throws StorageSystemException {
+      current.close();
+    }
+
+    @Override
+    protected <T> T forward(ChannelCall<T> call) throws StorageSystemException {
+      try {
+        return call.apply(current);
+      } catch (StorageSystemException.Busy busy) {
+        var server = awaitServer(busy);
+        if (server
+            .inventory()
+            .volume(volume)
+            .filter(it -> it.isSnapshot() || it.isIncompleteCopy())
+            .isEmpty()) {
+          throw busy; // the server's clients may have changed it
+        }
+        var previous = current;
+        current = server.open(volume, parts, writable);
+        previous.close();
+        return call.apply(current);
+      }
+    }
   }
 }

@@ -1,6 +1,8 @@
 package io.lumeo.service.client;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
+import io.lumeo.common.UnixSockets;
 import io.lumeo.thin.volume.PoolFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -54,6 +56,16 @@ public final class ServedPoolMarker {
     return own.isPresent() && RunningServerInfo.find(own.get()).isPresent()
         ? own
         : Optional.empty();
+  }
+
+  /// Returns whether a server holds a pool known to be in use, even one whose API is down.
+  public static boolean isServed(PoolFiles files) {
+    try {
+      return UnixSockets.isListening(files.metadata().resolveSibling(RunningServerInfo.SOCKET))
+          || find(files).isPresent();
+    } catch (IOException e) {
+      return e instanceof StorageException.Busy; // it runs, but does not respond
+    }
   }
 
   /// Ignores the marker of a killed server, since the directory may serve another pool by now, and

@@ -74,6 +74,11 @@ public record StorageSystemSelector(
       }
 
       @Override
+      public boolean yieldsToServer() {
+        return true;
+      }
+
+      @Override
       public List<String> options() {
         return List.of(
             "--meta",

@@ -11,6 +11,7 @@ import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.copies.backup.ScrubMode;
 import io.lumeo.copies.backup.ScrubReport;
 import io.lumeo.host.PoolReference;
+import io.lumeo.pools.PoolHandoverRequest;
 import io.lumeo.pools.PoolLockWaiter;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ObservedSystem;
@@ -24,6 +25,7 @@ import io.lumeo.service.config.PoolConfigFiles;
 import io.lumeo.service.environment.PoolDirectoryLocator;
 import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.service.local.LocalServiceContext;
+import io.lumeo.service.pool.LibvirtHostService;
 import io.lumeo.service.pool.NewPoolValidator;
 import io.lumeo.service.pool.OfflinePoolAuditor;
 import io.lumeo.service.pool.PoolUnitService;
@@ -251,6 +253,7 @@ public record PoolMoveService(LocalServiceContext context) {
               () -> store.replace(before, sources.get(), "move the pool to " + target)));
     }
     PoolUnitService.SYSTEM.referenceTo(source, target).ifPresent(references::add);
+    LibvirtHostService.SYSTEM.referenceTo(source, target).ifPresent(references::add);
     references.addAll(PoolReference.ofMounts(source, target));
     references.addAll(
         new LibvirtPoolReferences(LocalCommandRunner.direct(), warnings).find(source, target));
@@ -321,7 +324,7 @@ public record PoolMoveService(LocalServiceContext context) {
     try (var pool =
             PoolLockWaiter.await(() -> ThinVolumeManager.openReadOnly(PoolFiles.in(source)));
         var move = new PoolDirectoryMove(pool, source, target)) {
-      copied = move.copy(bytesPerSecond, progress);
+      copied = move.copy(bytesPerSecond, untilServerStarts(source, progress));
       move.copyFiles();
       move.commit();
     }
@@ -331,6 +334,25 @@ public record PoolMoveService(LocalServiceContext context) {
         .begin(target, "pool.move")
         .end(PoolMoveRecord.in(target).orElseThrow(), null);
     return copied;
+  }
+
+  /// Cancels the copy for a server, whose volumes would otherwise wait for hours.
+  private ProgressMonitor untilServerStarts(Path source, ProgressMonitor progress) {
+    return new ProgressMonitor() {
+      @Override
+      public void report(String activity, long done, long total) {
+        progress.report(activity, done, total);
+      }
+
+      @Override
+      public boolean isCancelled() {
+        if (PoolHandoverRequest.isPending(PoolFiles.in(source))) {
+          context.warn("a starting server needs the pool, and can move it while it serves it");
+          return true;
+        }
+        return progress.isCancelled();
+      }
+    };
   }
 
   private static void awaitSwitch(RunningServerInfo before, Path source, Path target)

@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.LocalCommandRunner;
+import io.lumeo.host.PoolReference;
 import io.lumeo.host.StorageUnits;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /// Lets libvirt's QEMU reach the NBD sockets of the packaged server and gateway.
@@ -33,6 +35,13 @@ public final class LibvirtHostService {
 
   /// The group bits are the mask of the access control list, and systemd resets them at each start.
   private static final String TRAVERSABLE_STATE = HEADER + "[Service]\nStateDirectoryMode=0710\n";
+
+  private static final Pattern ACCESS_LIST =
+      Pattern.compile("(?m)^a\\+ (\\S+) - - - - user:[^:]+:--x\n");
+
+  /// The service for this host, without the checks of [#ofHost].
+  public static final LibvirtHostService SYSTEM =
+      new LibvirtHostService(ETC, LocalCommandRunner.direct());
 
   private final Path etc;
   private final SystemdControl systemd;
@@ -53,7 +62,7 @@ public final class LibvirtHostService {
   /// @throws StorageException if systemd is not running, or the caller is not root
   public static LibvirtHostService ofHost() throws StorageException {
     SystemdControl.requireAvailable();
-    return new LibvirtHostService(ETC, LocalCommandRunner.direct());
+    return SYSTEM;
   }
 
   /// Prepares the host, and restarts the server if its unit has changed.
@@ -119,6 +128,66 @@ public final class LibvirtHostService {
     return Files.exists(file) && Files.readString(file).contains(accessList(directory, user));
   }
 
+  /// Returns the rules of a preparation that name a pool's directory, if there are any.
+  ///
+  /// @throws IOException if they are unreadable, or cannot name `target`
+  public Optional<PoolReference> referenceTo(Path source, Path target) throws IOException {
+    var file = etc.resolve(ACCESS_LISTS);
+    if (!Files.isReadable(file)) {
+      return Optional.empty();
+    }
+    var text = Files.readString(file);
+    var rules = appArmorRules().filter(Files::isReadable);
+    if (withoutAccessLists(text, source).equals(text)
+        && (rules.isEmpty() || !socketRule(source).matcher(Files.readString(rules.get())).find())) {
+      return Optional.empty();
+    }
+    requireNoPatterns(target);
+    return Optional.of(
+        new PoolReference("the access of libvirt's guests", true, () -> move(source, target)));
+  }
+
+  /// The old rules go last, so that a failed update is found again. The old directory keeps its
+  /// access control list, because running guests reconnect through it.
+  private void move(Path source, Path target) throws IOException, InterruptedException {
+    var file = etc.resolve(ACCESS_LISTS);
+    var user = findQemuUser();
+    var lines = new TreeSet<String>();
+    for (var line : ACCESS_LIST.matcher(Files.readString(file)).results().toList()) {
+      lines.add(line.group());
+      var directory = Path.of(line.group(1));
+      if (directory.startsWith(source)) {
+        lines.add(accessList(target.resolve(source.relativize(directory)), user));
+      }
+    }
+    lines.addAll(accessLists(target, user));
+    var text = HEADER + String.join("", lines);
+    var changed = new ArrayList<Path>();
+    write(file, text, changed);
+    // The old disk may reject writes.
+    systemd.runChecked(
+        "systemd-tmpfiles", "--create", "--exclude-prefix=" + source, file.toString());
+    var rules = appArmorRules().filter(Files::exists);
+    if (rules.isPresent()) {
+      write(
+          rules.get(),
+          socketRule(source).matcher(Files.readString(rules.get())).replaceAll(target.toString()),
+          changed);
+    }
+    write(file, withoutAccessLists(text, source), changed);
+  }
+
+  private static String withoutAccessLists(String text, Path directory) {
+    return ACCESS_LIST
+        .matcher(text)
+        .replaceAll(line -> Path.of(line.group(1)).startsWith(directory) ? "" : "$0");
+  }
+
+  /// Matches the directory in the AppArmor rule of a socket below it.
+  private static Pattern socketRule(Path directory) {
+    return Pattern.compile("(?m)^" + Pattern.quote(directory.toString()) + "(?=/\\S+ rw,$)");
+  }
+
   private static String accessList(Path directory, String user) {
     return "a+ %s - - - - user:%s:--x\n".formatted(directory, user);
   }
@@ -150,45 +219,51 @@ public final class LibvirtHostService {
             .resolveSibling("")
             .toRealPath()
             .resolve(String.valueOf(socket.getFileName()));
+    requireNoPatterns(real);
+    return real;
+  }
+
+  private static void requireNoPatterns(Path real) throws StorageException {
     if (!real.toString().matches("[\\w./-]+")) {
       throw new StorageException.InvalidArgument(
           "cannot write access rules for %s; use only letters, digits and _ . - in its path"
               .formatted(real));
     }
-    return real;
   }
 
-  /// Opens only directories of the socket's owner, who could otherwise redirect the path to any
-  /// directory.
   private static String accessLists(List<Path> sockets, String user) throws IOException {
     var lines = new TreeSet<String>();
     for (var socket : sockets) {
-      var owner = Files.getOwner(socket, LinkOption.NOFOLLOW_LINKS);
-      for (var parent = socket.getParent(); parent != null; parent = parent.getParent()) {
-        if (Files.getPosixFilePermissions(parent).contains(PosixFilePermission.OTHERS_EXECUTE)) {
-          continue;
-        }
-        if (!Files.getOwner(parent).equals(owner)) {
-          throw new StorageException.Denied(
-              "%s is private and does not belong to %s; move the socket, or run 'chmod o+x' on that directory"
-                  .formatted(parent, owner.getName()));
-        }
-        lines.add(accessList(parent, user));
-      }
+      lines.addAll(accessLists(socket, user));
     }
     return HEADER + String.join("", lines);
   }
 
+  /// Opens only directories of the file's owner, who could otherwise redirect the path to any
+  /// directory.
+  private static List<String> accessLists(Path file, String user) throws IOException {
+    var lines = new ArrayList<String>();
+    var owner = Files.getOwner(file, LinkOption.NOFOLLOW_LINKS);
+    for (var parent = file.getParent(); parent != null; parent = parent.getParent()) {
+      if (Files.getPosixFilePermissions(parent).contains(PosixFilePermission.OTHERS_EXECUTE)) {
+        continue;
+      }
+      if (!Files.getOwner(parent).equals(owner)) {
+        throw new StorageException.Denied(
+            "%s is private and does not belong to %s; move the socket, or run 'chmod o+x' on that directory"
+                .formatted(parent, owner.getName()));
+      }
+      lines.add(accessList(parent, user));
+    }
+    return lines;
+  }
+
   /// Adds the sockets to the guests' profile, which libvirt compiles whenever it starts one.
   private void allowInAppArmor(List<Path> sockets, List<Path> changed) throws IOException {
-    var profile = etc.resolve("apparmor.d/abstractions/libvirt-qemu");
-    if (Files.notExists(profile)) {
+    var local = appArmorRules().orElse(null);
+    if (local == null) {
       return;
     }
-    var local =
-        Files.readString(profile).contains("<abstractions/libvirt-qemu.d>")
-            ? profile.resolveSibling("libvirt-qemu.d/lumeo")
-            : etc.resolve("apparmor.d/local/abstractions/libvirt-qemu");
     var lines = new ArrayList<>(Files.exists(local) ? Files.readAllLines(local) : List.of());
     for (var socket : sockets) {
       if (!lines.contains(socket + " rw,")) {
@@ -196,6 +271,18 @@ public final class LibvirtHostService {
       }
     }
     write(local, String.join("\n", lines) + "\n", changed);
+  }
+
+  /// The file for local additions to the guests' profile; empty without AppArmor.
+  private Optional<Path> appArmorRules() throws IOException {
+    var profile = etc.resolve("apparmor.d/abstractions/libvirt-qemu");
+    if (Files.notExists(profile)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        Files.readString(profile).contains("<abstractions/libvirt-qemu.d>")
+            ? profile.resolveSibling("libvirt-qemu.d/lumeo")
+            : etc.resolve("apparmor.d/local/abstractions/libvirt-qemu"));
   }
 
   private static void write(Path file, String text, List<Path> changed) throws IOException {

@@ -74,6 +74,34 @@ class LibvirtHostServiceTest {
   }
 
   @Test
+  void rulesFollowAMovedPool(@TempDir Path disk) throws Exception {
+    var source = pool.toRealPath();
+    var target = Files.createDirectory(disk.toRealPath().resolve("pool"));
+    var profile =
+        Files.createDirectories(etc.resolve("apparmor.d/abstractions")).resolve("libvirt-qemu");
+    Files.writeString(profile, "include if exists <abstractions/libvirt-qemu.d>");
+    var service = new LibvirtHostService(etc, commands);
+    assertThat(service.referenceTo(source, target)).isEmpty();
+    prepare(false);
+    assertThat(service.referenceTo(target, source)).as("another pool").isEmpty();
+    assertThatThrownBy(() -> service.referenceTo(source, disk.resolve("*")))
+        .hasMessageContaining("use only letters");
+
+    missing = List.of("systemd-tmpfiles");
+    assertThatThrownBy(service.referenceTo(source, target).orElseThrow().update()::apply)
+        .hasMessageContaining("systemd-tmpfiles");
+    missing = List.of();
+    service.referenceTo(source, target).orElseThrow().update().apply();
+
+    assertThat(etc.resolve("tmpfiles.d/lumeo-qemu.conf"))
+        .content()
+        .contains("a+ %s -".formatted(target), "a+ %s -".formatted(disk.toRealPath()))
+        .doesNotContain(source + " ");
+    assertThat(profile.resolveSibling("libvirt-qemu.d/lumeo")).hasContent(target + "/nbd.sock rw,");
+    assertThat(service.referenceTo(source, target)).isEmpty();
+  }
+
+  @Test
   void nothingIsWrittenIfSomethingIsMissing() throws IOException {
     missing = List.of("libvirt");
     assertThatThrownBy(() -> prepare(true)).hasMessageContaining("install libvirt first");

@@ -1,0 +1,94 @@
+package io.lumeo.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.pools.PoolHandoverRequest;
+import io.lumeo.service.client.DirectoryPoolStorageSystem;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.thin.volume.PoolFiles;
+import io.lumeo.thin.volume.ThinVolumeManager;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/// A server starts while a command has its pool open.
+class PoolHandoverTest extends LumeoServerTestBase {
+  private static final int BYTES = 1 << 20;
+  private static final List<VolumeRange> ALL = List.of(new VolumeRange(0, BYTES));
+
+  private final byte[] data = new byte[BYTES];
+  private StorageSystem command;
+  private String volume;
+  private String snapshot;
+
+  @BeforeEach
+  void createPool() throws IOException {
+    new Random(1).nextBytes(data);
+    try (var server = start()) {
+      var volumes = server.volumes().volumes();
+      try (var device = volumes.open("vol0")) {
+        device.write(0, MemorySegment.ofArray(data));
+      }
+      volume = volumes.uuid(volumes.get("vol0"));
+      snapshot = volumes.uuid(volumes.createSnapshot("monday", "vol0", Set.of()));
+    }
+    command =
+        new DirectoryPoolStorageSystem(
+            "here", directory, directory.resolve("state"), InstantSource.system(), new Random(1));
+  }
+
+  @Test
+  void aStalledCommandYieldsAndContinuesThroughTheServer() throws Exception {
+    try (var _ = command.keepOpen();
+        var ofVolume = command.open(volume, ALL, false)) {
+      var ofSnapshot = command.open(snapshot, ALL, false);
+      try (var _ = start();
+          ofSnapshot) {
+        assertThat(ofSnapshot.read(0, BYTES)).isEqualTo(ByteBuffer.wrap(data));
+        assertThatThrownBy(() -> ofVolume.read(0, BYTES), "a client may have written to it")
+            .isInstanceOf(StorageSystemException.Busy.class)
+            .hasMessageContaining("run the command again");
+      }
+    }
+    assertThat(command.inventory().volumes()).as("from the files again").hasSize(2);
+    assertThat(directory).isDirectoryNotContaining("glob:**.wanted");
+  }
+
+  @Test
+  void aScrubNeverMistakesTheHandoverForDamage() throws Exception {
+    var expected = command.checksums(snapshot, ALL, 4096);
+    var server = new FutureTask<>(this::start);
+    try (var _ = command.keepOpen()) {
+      Thread.ofPlatform().start(server);
+      while (!server.isDone()) {
+        assertThat(command.checksums(snapshot, ALL, 4096)).isEqualTo(expected);
+      }
+    } finally {
+      server.get().close();
+    }
+  }
+
+  @Test
+  void theServerWaitsForAHolderThatCannotYield() throws Exception {
+    var files = PoolFiles.in(directory);
+    var server = new FutureTask<>(this::start);
+    try (var _ = ThinVolumeManager.openReadOnly(files)) {
+      Thread.ofPlatform().start(server);
+      await().until(() -> PoolHandoverRequest.isPending(files));
+    }
+    try (var _ = server.get()) {
+      assertThat(PoolHandoverRequest.isPending(files)).isFalse();
+    }
+  }
+}
