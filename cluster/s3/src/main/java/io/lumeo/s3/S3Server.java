@@ -49,6 +49,9 @@ public final class S3Server implements AutoCloseable {
       throw new StorageException.Busy(
           "S3 cannot listen on %s:%d; free the port or change 's3_address'"
               .formatted(address.getHostString(), address.getPort()));
+    } catch (IOException | RuntimeException e) {
+      s3.close();
+      throw e;
     }
     return s3;
   }

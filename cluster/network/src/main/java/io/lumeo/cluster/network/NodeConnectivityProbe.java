@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ProtocolException;
+import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
@@ -51,6 +52,33 @@ public record NodeConnectivityProbe(String cluster, InstantSource clock, Duratio
           ConnectFailureCause.of(e, connected)
               .map(cause -> cause.appendHint(reason))
               .orElse(reason));
+    }
+  }
+
+  /// Describes the failed parts of a gateway that sends heartbeats. Blocks.
+  ///
+  /// @return nothing if its port cannot be reached, which a firewall may intend
+  public List<String> failedComponents(String node, String address) {
+    var otherProgram =
+        List.of(
+            sanitize(
+                "node port: the gateway does not answer on %s; check whether another program uses that port"
+                    .formatted(address)));
+    try {
+      var health =
+          Json.read(fetchHealth(NodeAddressResolver.resolve(address)).body().readAllBytes());
+      if (!node.equals(Json.at(health, "node"))) {
+        return otherProgram;
+      }
+      return Json.at(health, "failed_components") instanceof List<?> faults
+          ? faults.stream().map(fault -> sanitize(String.valueOf(fault))).toList()
+          : List.of();
+    } catch (HttpClient.ConnectTimeoutException _) {
+      return List.of();
+    } catch (ProtocolException | InvalidJsonException | SocketTimeoutException _) {
+      return otherProgram;
+    } catch (IOException _) {
+      return List.of();
     }
   }
 

@@ -132,11 +132,19 @@ public final class ClusterNode implements Closeable {
 
   private void start() throws IOException {
     configuration.warnings().forEach(note -> LOG.log(Level.WARNING, note));
-    register(DirectoryLock.acquire(configuration.dataDirectory()));
-    if (configuration.logDirectory() != null) {
-      Files.createDirectories(configuration.logDirectory());
+    var directory = configuration.dataDirectory();
+    boolean isGateway = configuration.role() instanceof NodeConfiguration.GatewayConfig;
+    boolean isNew = !DirectoryLock.wasEverAcquired(directory);
+    register(DirectoryLock.acquire(directory));
+    if (isGateway && isNew) {
+      GatewayComponents.markNew(directory);
     }
-    PortChecker.requireFree(configuration);
+    if (!isGateway || GatewayComponents.isFirstStart(directory)) {
+      if (configuration.logDirectory() != null) {
+        Files.createDirectories(configuration.logDirectory());
+      }
+      PortChecker.requireFree(configuration);
+    }
     var credentials = credentials();
     switch (configuration.role()) {
       case NodeConfiguration.MasterConfig role -> MasterBootstrap.start(this, credentials, role);
@@ -244,18 +252,37 @@ public final class ClusterNode implements Closeable {
       NodeHealthReporter report,
       List<ApiRoute> roleRoutes)
       throws IOException {
+    register(openPort(loop, credentials, service, report, roleRoutes));
+  }
+
+  /// Like [#listen], but the caller closes the result. May be called on any thread.
+  Closeable openPort(
+      EventLoop loop,
+      NodeCredentials credentials,
+      RpcHandler service,
+      NodeHealthReporter report,
+      List<ApiRoute> roleRoutes)
+      throws IOException {
+    var port = new Closer(configuration.id());
     var routes = new ArrayList<>(new MonitoringRoutes(credentials, loop, report).routes());
     routes.addAll(roleRoutes);
     var api =
-        register(
+        port.register(
             new NodeApiServer(
                 configuration.peer(), routes, configuration.apiTrustedAddresses(), requests));
-    register(
-        TlsRpcServer.listen(
-            new InetSocketAddress(configuration.listen(), configuration.port()),
-            loop,
-            credentials,
-            api.timed(interceptor.wrap(configuration.id(), loop, service)),
-            api));
+    try {
+      port.register(
+          TlsRpcServer.listen(
+              new InetSocketAddress(configuration.listen(), configuration.port()),
+              loop,
+              credentials,
+              api.timed(interceptor.wrap(configuration.id(), loop, service)),
+              api));
+      return port;
+    } catch (IOException | RuntimeException e) {
+      try (port) {
+        throw e;
+      }
+    }
   }
 }

@@ -47,7 +47,7 @@ public final class DirectoryLock implements Closeable {
   ///
   /// @throws StorageException.Busy if the lock is held
   static Closeable acquireForReading(Path directory) throws IOException {
-    if (Files.notExists(directory.resolve("lock"))) {
+    if (!wasEverAcquired(directory)) {
       return () -> {}; // no node has run here
     }
     try (var trusted = TrustedDirectory.open(directory)) {
@@ -68,6 +68,10 @@ public final class DirectoryLock implements Closeable {
     try (channel) {
       Files.deleteIfExists(pidFile);
     }
+  }
+
+  static boolean wasEverAcquired(Path directory) {
+    return !Files.notExists(directory.resolve("lock"));
   }
 
   static void createPrivate(Path directory) throws IOException {

@@ -12,7 +12,6 @@ import io.lumeo.cluster.network.NbdServerDirectory;
 import io.lumeo.cluster.network.NbdServerNames;
 import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.network.TlsRpcTransport;
-import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.status.NbdTlsListener;
 import io.lumeo.nbd.server.NbdServer;
@@ -23,7 +22,6 @@ import java.net.URLEncoder;
 import java.net.UnixDomainSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,17 +29,19 @@ import java.util.TreeMap;
 
 /// Assembles and starts a gateway, and reports its health and metrics.
 final class GatewayBootstrap implements NodeHealthReporter {
-  private static final System.Logger LOG = System.getLogger(GatewayBootstrap.class.getName());
 
   /// The path of a Unix socket has to fit `sockaddr_un`, with its final zero.
   private static final int MAX_SOCKET_PATH_BYTES = 107;
 
   private final HeartbeatMonitor heartbeats;
   private final NbdServer nbd;
+  private final GatewayComponents components;
 
-  private GatewayBootstrap(HeartbeatMonitor heartbeats, NbdServer nbd) {
+  private GatewayBootstrap(
+      HeartbeatMonitor heartbeats, NbdServer nbd, GatewayComponents components) {
     this.heartbeats = heartbeats;
     this.nbd = nbd;
+    this.components = components;
   }
 
   static void start(
@@ -70,19 +70,33 @@ final class GatewayBootstrap implements NodeHealthReporter {
     });
     node.onStop(gateway::stop);
     var files = node.register(new ClusterFileStore(fileClient));
+    checkSocketPath(role.nbdSocket());
+    var nbd =
+        NbdServer.builder(new GatewayNbdExports(gateway))
+            .listenShared(UnixDomainSocketAddress.of(role.nbdSocket()))
+            .start();
+    node.<AutoCloseable>register(nbd::closeForRestart);
+
+    var components = node.register(new GatewayComponents(configuration));
+    var started = new GatewayBootstrap(network, nbd, components);
+
+    started.serveOverTcp(gateway, configuration, role);
     var s3 = role.s3();
     if (s3 != null) {
-      node.register(
-          S3Server.start(s3.address(), s3.domain(), s3.certificates(), files, node.requests()));
+      components.listen(
+          "S3 port",
+          () ->
+              S3Server.start(s3.address(), s3.domain(), s3.certificates(), files, node.requests())
+                  ::close);
     }
-    var nbd = serve(loop, gateway, configuration, role);
-    node.<AutoCloseable>register(nbd::closeForRestart);
-    node.listen(
-        loop,
-        credentials,
-        gateway,
-        new GatewayBootstrap(network, nbd),
-        FileTransferRoutes.of(files));
+    components.listen(
+        "node port",
+        () -> node.openPort(loop, credentials, gateway, started, FileTransferRoutes.of(files)));
+    var logs = configuration.logDirectory();
+    if (logs != null) {
+      components.supervise("request log", () -> requireWritable(logs));
+    }
+    components.finishStart();
   }
 
   static String uri(Path socket, String volume) {
@@ -101,19 +115,21 @@ final class GatewayBootstrap implements NodeHealthReporter {
     }
   }
 
-  private static NbdServer serve(
-      EventLoop loop,
-      Gateway gateway,
-      NodeConfiguration configuration,
-      NodeConfiguration.GatewayConfig role)
+  private static void requireWritable(Path logs) throws IOException {
+    Files.createDirectories(logs);
+    if (!Files.isWritable(logs) || Files.getFileStore(logs).getUsableSpace() == 0) {
+      throw new StorageException.Failed(
+          "%s is full or not writable, so entries are dropped; check 'log_dir' and its disk"
+              .formatted(logs));
+    }
+  }
+
+  private void serveOverTcp(
+      Gateway gateway, NodeConfiguration configuration, NodeConfiguration.GatewayConfig role)
       throws IOException {
-    checkSocketPath(role.nbdSocket());
-    var server =
-        NbdServer.builder(new GatewayNbdExports(gateway))
-            .listenShared(UnixDomainSocketAddress.of(role.nbdSocket()));
     var tcp = role.nbdAddress();
     if (tcp == null) {
-      return server.start();
+      return;
     }
 
     var names = new ArrayList<>(NbdServerNames.including(tcp, role.nbdNames()));
@@ -122,29 +138,31 @@ final class GatewayBootstrap implements NodeHealthReporter {
     var tls =
         new NbdServerCredentials(
             directory, names, gateway::requestCertificate, InstantSource.system());
-    if (directory.usesExternalCa()) {
-      tls.refresh();
-    }
-    var started = server.listen(tcp).tls(tls).start();
-    var address =
-        NbdServerNames.advertised((InetSocketAddress) started.addresses().getLast(), names);
-    loop.execute(() -> advertise(loop, gateway, address, directory));
-    return started;
+    components.supervise(
+        "NBD certificate",
+        () -> {
+          if (directory.usesExternalCa()) {
+            tls.refresh();
+          }
+        });
+    components.supervise(
+        "NBD port",
+        () -> {
+          var bound =
+              nbd.addresses().getLast() instanceof InetSocketAddress open
+                  ? open
+                  : nbd.listen(tcp, tls);
+          // Each time, because an administrator may replace the certificate.
+          gateway.advertise(
+              new NbdTlsListener(
+                  NbdServerNames.advertised(bound, names),
+                  directory.externalCertificateExpiry().orElse(null)));
+        });
   }
 
-  /// Repeats, because an administrator may replace the certificate.
-  private static void advertise(
-      EventLoop loop, Gateway gateway, String address, NbdServerDirectory directory) {
-    loop.onComplete(
-        loop.runBlocking(
-            () -> new NbdTlsListener(address, directory.externalCertificateExpiry().orElse(null))),
-        gateway::advertise,
-        failure ->
-            LOG.log(
-                System.Logger.Level.WARNING,
-                "cannot read the NBD certificate: {0}",
-                failure.getMessage()));
-    loop.schedule(Duration.ofSeconds(10), () -> advertise(loop, gateway, address, directory));
+  @Override
+  public List<String> failedComponents() {
+    return components.faults();
   }
 
   @Override
@@ -156,6 +174,10 @@ final class GatewayBootstrap implements NodeHealthReporter {
   public void collectMetrics(NodeMetricsBuilder metrics) {
     heartbeats.measure(metrics);
     metrics.gauge("nbd_clients", "Connections that have a volume open.", nbd.clients().size());
+    metrics.gauge(
+        "failed_components",
+        "Parts of the gateway that have failed or are stuck.",
+        components.faults().size());
     collectIoLimits(metrics);
   }
 

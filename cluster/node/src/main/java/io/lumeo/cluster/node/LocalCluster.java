@@ -15,6 +15,7 @@ import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.ProblemCode;
 import java.io.IOException;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -300,7 +301,15 @@ public final class LocalCluster {
   /// A new leader assumes that every node is up until its heartbeats time out.
   private boolean isServing(String gateway) {
     var socket = nbdSockets().get(gateway);
-    return socket != null && UnixSockets.isListening(socket);
+    if (socket == null || !UnixSockets.isListening(socket)) {
+      return false;
+    }
+    // A gateway opens its own port after those for NBD and S3.
+    try (var _ = new Socket(node(gateway).address(), node(gateway).port())) {
+      return true;
+    } catch (IOException _) {
+      return false;
+    }
   }
 
   private static Map<String, Object> commonSettings(

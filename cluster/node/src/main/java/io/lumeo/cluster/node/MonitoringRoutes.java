@@ -4,6 +4,7 @@ import io.lumeo.cluster.api.SnakeCaseJson;
 import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.HttpBodyType;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// The monitoring routes of every node: `/metrics` and `/api/v1/health`. They are unauthenticated,
 /// so they are read-only and reveal no volume names.
@@ -32,7 +34,8 @@ final class MonitoringRoutes {
       PeerIdentity.Role role,
       String cluster,
       boolean healthy,
-      List<String> problems) {}
+      List<String> problems,
+      @OmitIfNull @Nullable List<String> failedComponents) {}
 
   MonitoringRoutes(NodeCredentials credentials, EventLoop loop, NodeHealthReporter report) {
     this.credentials = credentials;
@@ -78,8 +81,15 @@ final class MonitoringRoutes {
   }
 
   private ApiResponse health(List<String> problems) {
+    var failed = report.failedComponents();
     return SnakeCaseJson.response(
-            new NodeHealth(node.id(), node.role(), cluster, problems.isEmpty(), problems))
+            new NodeHealth(
+                node.id(),
+                node.role(),
+                cluster,
+                problems.isEmpty(),
+                problems,
+                failed.isEmpty() ? null : failed))
         .withStatus(problems.isEmpty() ? 200 : 503);
   }
 

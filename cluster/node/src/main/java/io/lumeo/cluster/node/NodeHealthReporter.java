@@ -7,5 +7,11 @@ interface NodeHealthReporter {
   /// Returns the reasons why the node is unhealthy; empty if it is healthy.
   List<String> problems();
 
+  /// Describes the parts that are being retried. They leave the node healthy, so that no health
+  /// check restarts it while it serves volumes. May be called on any thread.
+  default List<String> failedComponents() {
+    return List.of();
+  }
+
   void collectMetrics(NodeMetricsBuilder metrics);
 }

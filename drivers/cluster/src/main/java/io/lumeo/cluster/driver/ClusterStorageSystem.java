@@ -162,9 +162,11 @@ final class ClusterStorageSystem implements StorageSystem {
                     MinReplicasCheck.problems(
                         scan.volumes().values(), directoryRules(scan.status()))
                         .stream(),
-                    scan.status().gateways().stream()
-                        .flatMap(gateway ->
-                            certificateProblem(gateway, scan.inventory().takenAt()).stream()))
+                    Stream.concat(
+                        GatewayComponentCheck.problems(scan.status()).stream(),
+                        scan.status().gateways().stream()
+                            .flatMap(gateway ->
+                                certificateProblem(gateway, scan.inventory().takenAt()).stream())))
                 .toList());
   }
 
