@@ -19,6 +19,7 @@ import io.lumeo.storage.content.BlockDeviceRangeChannel;
 import io.lumeo.storage.content.CloneBasedInspector;
 import io.lumeo.storage.content.DataChecksums;
 import io.lumeo.storage.content.DataRepair;
+import io.lumeo.storage.content.JobMemory;
 import io.lumeo.storage.content.MappedRange;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.SnapshotInspectionReport;
@@ -53,6 +54,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
@@ -71,6 +73,9 @@ public final class PoolStorageSystem implements StorageSystem {
 
   /// Bounds the time for which a scan of mappings delays a volume's first writes.
   private static final int MAPPINGS_PER_STEP = 4096;
+
+  /// What the callers' copies of a list of changed ranges take.
+  private static final long BYTES_PER_RANGE = 80;
 
   private final String name;
   private final PlanJournal<PoolPlanStep> journal;
@@ -262,6 +267,7 @@ public final class PoolStorageSystem implements StorageSystem {
       try {
         var written = new ArrayList<VolumeRange>();
         var emptied = new ArrayList<VolumeRange>();
+        var isTooLarge = new AtomicBoolean();
         pool.volumes()
             .changes(
                 newer,
@@ -270,8 +276,16 @@ public final class PoolStorageSystem implements StorageSystem {
                 (offset, lengthBytes, kind) -> {
                   (kind == ExtentState.HOLE ? emptied : written)
                       .add(new VolumeRange(offset, lengthBytes));
-                  return written.size() + emptied.size() < limit;
+                  int count = written.size() + emptied.size();
+                  if (count % MAPPINGS_PER_STEP == 0
+                      && !JobMemory.hasRoom(BYTES_PER_RANGE * count)) {
+                    isTooLarge.set(true);
+                  }
+                  return count < limit && !isTooLarge.get();
                 });
+        if (isTooLarge.get()) {
+          throw JobMemory.exceeded("the list of the changed blocks of '%s'".formatted(newer));
+        }
         return new SnapshotDelta(written, emptied);
       } catch (IOException e) {
         throw IoExceptionMapper.map("list the changed blocks of '%s'".formatted(newer), e);
@@ -341,6 +355,7 @@ public final class PoolStorageSystem implements StorageSystem {
                   return step.size() < MAPPINGS_PER_STEP;
                 });
             step.forEach(visitor);
+            JobMemory.require(0, "the list of the volume's blocks");
             if (step.size() < MAPPINGS_PER_STEP) {
               return true;
             }
@@ -387,7 +402,7 @@ public final class PoolStorageSystem implements StorageSystem {
 
   @FunctionalInterface
   private interface DeviceTask<T> {
-    T run(ThinDevice device) throws IOException;
+    T run(ThinDevice device) throws IOException, StorageSystemException;
   }
 
   private <T> T withDevice(String uuid, String verb, DeviceTask<T> work)

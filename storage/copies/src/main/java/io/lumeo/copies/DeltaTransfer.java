@@ -5,6 +5,7 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Cancelled;
+import io.lumeo.storage.content.JobMemory;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
@@ -88,6 +89,7 @@ record DeltaTransfer(
   }
 
   private static ByteBuffer read(VolumeRangeChannel from, long at) throws StorageSystemException {
+    JobMemory.require(VolumeRangeChannel.MAX_IO_BYTES, "the buffer of the copy");
     return from.read(at, (int) Math.min(VolumeRangeChannel.MAX_IO_BYTES, from.sizeBytes() - at));
   }
 

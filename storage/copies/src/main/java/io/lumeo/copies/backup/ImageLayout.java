@@ -1,8 +1,8 @@
 package io.lumeo.copies.backup;
 
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.content.JobMemory;
 import io.lumeo.storage.content.VolumeRange;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -42,8 +42,10 @@ record ImageLayout(long sizeBytes, int blobBytes) {
 
   /// Two slot tables, and the compressed tree while it is encrypted or decrypted.
   void requireHeap() throws Refused {
-    ResticRepository.requireHeap(
-        160L * slots(), "the blob list of a volume of " + HumanFormat.bytes(sizeBytes));
+    var structure = "the blob list of a volume of " + HumanFormat.bytes(sizeBytes);
+    if (160L * slots() > Runtime.getRuntime().maxMemory() / 2) {
+      throw JobMemory.exceeded(structure);
+    }
   }
 
   int slots() {

@@ -2,6 +2,8 @@ package io.lumeo.copies.backup;
 
 import io.lumeo.copies.restic.ResticId;
 import io.lumeo.copies.restic.ResticIdList;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.JobMemory;
 import java.util.AbstractList;
 import java.util.BitSet;
 import java.util.List;
@@ -24,17 +26,20 @@ final class SlotTable {
   private final ResticIdList ids = new ResticIdList();
 
   /// Creates a table of holes.
-  SlotTable(ImageLayout layout) {
+  SlotTable(ImageLayout layout) throws StorageSystemException {
     this.layout = layout;
     hole = ResticId.of(new byte[layout.blobBytes()]);
     lastHole = ResticId.of(new byte[layout.lengthBytes(layout.slots() - 1)]);
-    for (int slot = 0; slot < layout.slots(); slot++) {
-      ids.add(holeAt(slot));
+    try (var _ = JobMemory.reserve(32L * layout.slots(), "the blob list of a volume")) {
+      for (int slot = 0; slot < layout.slots(); slot++) {
+        ids.add(holeAt(slot));
+      }
     }
   }
 
   /// Empty if the list does not have the layout's number of slots.
-  static Optional<SlotTable> fromContent(ImageLayout layout, List<ResticId> content) {
+  static Optional<SlotTable> fromContent(ImageLayout layout, List<ResticId> content)
+      throws StorageSystemException {
     if (content.size() < layout.slots()) {
       return Optional.empty();
     }

@@ -488,7 +488,8 @@ public final class SnapshotDownloader {
     var emptied = new ArrayList<VolumeRange>();
     try (var channel = target.open(copy, batch, true);
         var downloads =
-            new TaskPipeline(Math.min(IN_FLIGHT_BYTES / layout.blobBytes(), 32), progress)) {
+            TaskPipeline.forTransfer(
+                Math.min(IN_FLIGHT_BYTES / layout.blobBytes(), 32), progress)) {
       long position = 0;
       for (int slot : slots) {
         long at = position;

@@ -10,6 +10,7 @@ import io.lumeo.storage.StorageSystemException.Cancelled;
 import io.lumeo.storage.StorageSystemException.Damaged;
 import io.lumeo.storage.StorageSystemException.Denied;
 import io.lumeo.storage.StorageSystemException.OutOfSpace;
+import io.lumeo.storage.content.JobMemory;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.channels.Channels;
@@ -38,6 +39,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +47,10 @@ import org.jspecify.annotations.Nullable;
 /// first write, but its parent is not: that may be a disk that is not mounted.
 record DirectoryObjectStore(Path root, RateLimiter limiter, CacheDirectory cacheDirectory)
     implements ObjectStore {
+  /// The JDK copies each read through a direct buffer of its size, and the volumes need that
+  /// memory.
+  private static final int SLICE_BYTES = 1 << 20;
+
   private static final String STAGING = "tmp/";
   private static final String RESERVE = "reserved-space";
   private static final int RESERVE_UNIT_BYTES = 256 << 10;
@@ -119,9 +125,16 @@ record DirectoryObjectStore(Path root, RateLimiter limiter, CacheDirectory cache
   public Optional<byte[]> getRange(String key, long offset, int lengthBytes)
       throws StorageSystemException {
     try (var channel = FileChannel.open(root.resolve(key))) {
-      var content = new byte[Math.clamp(channel.size() - offset, 0, lengthBytes)];
-      int length =
-          Channels.newInputStream(channel.position(offset)).readNBytes(content, 0, content.length);
+      int size = Math.clamp(channel.size() - offset, 0, lengthBytes);
+      byte[] content;
+      try (var _ = JobMemory.reserve(size, root.resolve(key).toString())) {
+        content = new byte[size];
+      }
+      var in = Channels.newInputStream(channel.position(offset));
+      int length = 0;
+      for (int count = 1; length < size && count > 0; length += count) {
+        count = in.readNBytes(content, length, Math.min(SLICE_BYTES, size - length));
+      }
       return Optional.of(length == content.length ? content : Arrays.copyOf(content, length));
     } catch (NoSuchFileException _) {
       return Optional.empty();
@@ -133,6 +146,7 @@ record DirectoryObjectStore(Path root, RateLimiter limiter, CacheDirectory cache
   @Override
   public List<ObjectSummary> list(String directory) throws StorageSystemException {
     var objects = new ArrayList<ObjectSummary>();
+    var isTooLarge = new AtomicBoolean();
     try {
       Files.walkFileTree(
           root.resolve(directory),
@@ -146,7 +160,8 @@ record DirectoryObjectStore(Path root, RateLimiter limiter, CacheDirectory cache
                       root.relativize(file).toString(),
                       attributes.size(),
                       attributes.lastModifiedTime().toInstant()));
-              return FileVisitResult.CONTINUE;
+              isTooLarge.set(!JobMemory.hasRoom(0));
+              return isTooLarge.get() ? FileVisitResult.TERMINATE : FileVisitResult.CONTINUE;
             }
 
             @Override
@@ -171,6 +186,9 @@ record DirectoryObjectStore(Path root, RateLimiter limiter, CacheDirectory cache
           });
     } catch (IOException e) {
       throw failure("list", directory, e);
+    }
+    if (isTooLarge.get()) {
+      throw JobMemory.exceeded("the listing of " + root.resolve(directory));
     }
     return objects;
   }

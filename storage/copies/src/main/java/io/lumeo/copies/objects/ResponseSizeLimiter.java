@@ -1,5 +1,7 @@
 package io.lumeo.copies.objects;
 
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.JobMemory;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -50,7 +52,7 @@ final class ResponseSizeLimiter implements ExecutionInterceptor {
   private static InputStream read(
       Context.ModifyHttpResponse context, InputStream body, int maxBytes) {
     try (body) {
-      var bytes = body.readNBytes(maxBytes);
+      var bytes = readWithinHeap(body, maxBytes);
       if (body.read() >= 0) {
         ((Abortable) body).abort(); // closing alone would drain it
         throw new ExceededException();
@@ -61,6 +63,15 @@ final class ResponseSizeLimiter implements ExecutionInterceptor {
       return new ByteArrayInputStream(bytes);
     } catch (IOException e) {
       throw new UncheckedIOException(new TruncatedException(e));
+    }
+  }
+
+  private static byte[] readWithinHeap(InputStream body, int maxBytes) throws IOException {
+    try {
+      return JobMemory.read(body, maxBytes, "the response");
+    } catch (StorageSystemException e) {
+      ((Abortable) body).abort();
+      throw new IllegalStateException(e); // the store finds it among the causes
     }
   }
 

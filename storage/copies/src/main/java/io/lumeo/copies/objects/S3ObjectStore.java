@@ -493,6 +493,9 @@ final class S3ObjectStore implements ObjectStore {
     }
     var causes = causes(error);
     var reason = reason(error);
+    if (causes.getLast() instanceof StorageSystemException.Refused noMemory) {
+      return new StorageSystemException.Refused(context + noMemory.getMessage());
+    }
     if (causes.stream().anyMatch(ResponseSizeLimiter.ExceededException.class::isInstance)) {
       return new StorageSystemException.Damaged(
           context

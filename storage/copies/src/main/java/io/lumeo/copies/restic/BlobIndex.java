@@ -8,6 +8,7 @@ import io.lumeo.copies.restic.IndexCache.PackSize;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.CommandFailed;
 import io.lumeo.storage.StorageSystemException.Damaged;
+import io.lumeo.storage.content.JobMemory;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -20,14 +21,21 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// Finds the copies of a repository's blobs. The blobs are in an [IndexCache], which is replaced
 /// whenever it fails. The state of the packs always comes from the repository. Thread-safe.
 final class BlobIndex implements AutoCloseable {
-  /// A batch takes about an eighth of the heap. Each one rewrites most pages of the cache.
+  /// The number of indexes that are being read, which share [#BATCH_BLOBS].
+  private static final AtomicInteger LOADING = new AtomicInteger();
+
+  /// All batches take about an eighth of the heap. Each one rewrites most pages of the cache.
   private static final long BATCH_BLOBS = Math.min(Runtime.getRuntime().maxMemory() >> 10, 2 << 20);
+
+  private static final long BYTES_PER_PACK = 200;
+  private static final long BYTES_PER_ROW = 48;
 
   /// A cache with fewer obsolete packs or index files is not worth replacing.
   private static final int MIN_OBSOLETE = 1000;
@@ -97,7 +105,9 @@ final class BlobIndex implements AutoCloseable {
     files = repository.list(FileKind.INDEX);
     markers = new HashSet<>(repository.list(FileKind.DAMAGE_MARKER).keySet());
     if (mode != Mode.UNCHECKED) {
-      repository.list(FileKind.PACK).forEach((id, file) -> stored.put(id, file.sizeBytes()));
+      var listed = repository.list(FileKind.PACK);
+      JobMemory.require(BYTES_PER_PACK * listed.size(), "the index of " + repository.name());
+      listed.forEach((id, file) -> stored.put(id, file.sizeBytes()));
     }
     var first =
         switch (mode) {
@@ -190,7 +200,12 @@ final class BlobIndex implements AutoCloseable {
       try {
         if (cache == null) {
           cache = new IndexCache(database(), repository.key(), mode == Mode.UNCACHED);
-          load(cache);
+          LOADING.incrementAndGet();
+          try {
+            load(cache);
+          } finally {
+            LOADING.decrementAndGet();
+          }
         }
         return call.run(cache);
       } catch (SQLException e) {
@@ -260,6 +275,7 @@ final class BlobIndex implements AutoCloseable {
           requests.submit(() -> readFile(file.getKey(), version, batch));
           batch.flushIfFull();
         } else if (mode != Mode.UNCHECKED) {
+          JobMemory.require(0, "the index of " + repository.name());
           target.packsOf(version).forEach(pack -> register(pack, PackState.INDEXED));
         }
       }
@@ -338,13 +354,14 @@ final class BlobIndex implements AutoCloseable {
       blobs += pack.entries().size();
     }
 
-    void flushIfFull() throws SQLException {
-      if (blobs >= BATCH_BLOBS) {
+    void flushIfFull() throws SQLException, StorageSystemException {
+      if (blobs >= BATCH_BLOBS / LOADING.get()) {
         flush();
       }
     }
 
-    void flush() throws SQLException {
+    void flush() throws SQLException, StorageSystemException {
+      JobMemory.require(BYTES_PER_ROW * blobs, "the index of " + repository.name());
       target.add(newPacks, newFiles);
       newPacks.clear();
       newFiles.clear();

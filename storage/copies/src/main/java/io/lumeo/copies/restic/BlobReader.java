@@ -10,6 +10,7 @@ import io.lumeo.copies.restic.BlobIndex.Mode;
 import io.lumeo.copies.restic.BlobIndex.PackStatus;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Damaged;
+import io.lumeo.storage.content.JobMemory;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -28,7 +29,7 @@ public final class BlobReader {
   private final boolean reloads;
 
   private interface BlobDecoder<T> {
-    T decode(BlobLocation location, byte[] sealed) throws Damaged;
+    T decode(BlobLocation location, byte[] sealed) throws StorageSystemException;
   }
 
   /// A reader for a caller that holds a lock.
@@ -83,19 +84,22 @@ public final class BlobReader {
   /// @param pack as much of its pack as could be read. A bad sector fails the read of a whole pack,
   ///   but not those of its other blobs
   Optional<byte[]> intactBytes(BlobLocation copy, byte[] pack) throws StorageSystemException {
+    JobMemory.require(
+        Math.min(copy.entry().lengthBytes(), pack.length), "a blob of " + repository.name());
     var sealed = copy.entry().slice(pack);
     return isIntact(copy, sealed) ? Optional.of(sealed) : intactBytes(copy);
   }
 
   /// Downloads the encrypted bytes of one copy; empty if it is damaged.
   Optional<byte[]> intactBytes(BlobLocation copy) throws StorageSystemException {
-    return repository
-        .readPackIfPossible(copy.pack().id(), copy.entry().offset(), copy.entry().lengthBytes())
-        .filter(sealed -> isIntact(copy, sealed));
+    var sealed =
+        repository.readPackIfPossible(
+            copy.pack().id(), copy.entry().offset(), copy.entry().lengthBytes());
+    return sealed.isPresent() && isIntact(copy, sealed.get()) ? sealed : Optional.empty();
   }
 
   /// Whether the encrypted bytes are the blob.
-  private boolean isIntact(BlobLocation location, byte[] sealed) {
+  private boolean isIntact(BlobLocation location, byte[] sealed) throws StorageSystemException {
     try {
       var _ =
           location.entry().type() == BlobType.TREE
@@ -184,10 +188,12 @@ public final class BlobReader {
     return true;
   }
 
-  private byte[] decode(BlobLocation location, byte[] sealed) throws Damaged {
+  private byte[] decode(BlobLocation location, byte[] sealed) throws StorageSystemException {
     var entry = location.entry();
-    var content = repository.key().decrypt(sealed).orElseThrow(() -> damaged(location));
-    try {
+    var content = decrypt(location, sealed);
+    try (var _ =
+        JobMemory.reserve(
+            Math.max(0, entry.uncompressedBytes()), "a blob of " + repository.name())) {
       content =
           entry.isCompressed() ? Zstd.decompress(content, entry.uncompressedBytes()) : content;
     } catch (ZstdException _) {
@@ -199,10 +205,9 @@ public final class BlobReader {
     return content;
   }
 
-  private List<TreeNode> decodeTree(BlobLocation location, byte[] sealed) throws Damaged {
-    var stored =
-        new ByteArrayInputStream(
-            repository.key().decrypt(sealed).orElseThrow(() -> damaged(location)));
+  private List<TreeNode> decodeTree(BlobLocation location, byte[] sealed)
+      throws StorageSystemException {
+    var stored = new ByteArrayInputStream(decrypt(location, sealed));
     var digest = Sha256.newDigest();
     try (var in =
         new DigestInputStream(
@@ -216,6 +221,12 @@ public final class BlobReader {
       return nodes;
     } catch (IOException _) {
       throw damaged(location);
+    }
+  }
+
+  private byte[] decrypt(BlobLocation location, byte[] sealed) throws StorageSystemException {
+    try (var _ = JobMemory.reserve(sealed.length, "a blob of " + repository.name())) {
+      return repository.key().decrypt(sealed).orElseThrow(() -> damaged(location));
     }
   }
 

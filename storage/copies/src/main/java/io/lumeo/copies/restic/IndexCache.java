@@ -81,6 +81,10 @@ final class IndexCache implements AutoCloseable {
     cleanup = CLEANER.register(this, () -> disconnect(opened));
     try {
       execute(SCHEMA);
+      if (database.equals(IN_MEMORY)) {
+        // Its pages of 4 KiB are outside the heap.
+        execute("PRAGMA max_page_count = " + Runtime.getRuntime().maxMemory() / 4096);
+      }
       lookup =
           connection.prepareStatement(
               "SELECT id, size, position, start, length, uncompressed, mac FROM blobs JOIN packs ON number = pack WHERE prefix = ? ORDER BY pack DESC");

@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.JobMemory;
 import java.io.ByteArrayOutputStream;
 import java.time.Instant;
 import java.util.Base64;
@@ -22,7 +24,8 @@ final class KeyFileCodec {
   private KeyFileCodec() {}
 
   /// Creates a key file with a new master key.
-  static byte[] create(String password, ScryptCost cost, Instant now) {
+  static byte[] create(String password, ScryptCost cost, Instant now)
+      throws StorageSystemException {
     var base64 = Base64.getEncoder();
     var master =
         Map.of(
@@ -58,7 +61,8 @@ final class KeyFileCodec {
 
   /// Returns the master key; empty if the password is another one. The file is not authenticated,
   /// so its cost is bounded.
-  static Optional<ResticKey> open(byte[] file, String password) throws InvalidJsonException {
+  static Optional<ResticKey> open(byte[] file, String password)
+      throws InvalidJsonException, StorageSystemException {
     var json = Json.read("it", file);
     var cost =
         new ScryptCost(
@@ -93,9 +97,14 @@ final class KeyFileCodec {
   }
 
   /// One at a time: each takes 32 MiB or more, and any viewer can make a server list a repository.
-  private static synchronized ResticKey derive(String password, byte[] salt, ScryptCost cost) {
-    return new ResticKey(
-        SCrypt.generate(
-            password.getBytes(UTF_8), salt, cost.n(), cost.r(), cost.p(), ResticKey.BYTES));
+  private static synchronized ResticKey derive(String password, byte[] salt, ScryptCost cost)
+      throws StorageSystemException {
+    try (var _ =
+        JobMemory.reserve(
+            128L * cost.r() * (cost.n() + 2L * cost.p()), "the key derivation of the repository")) {
+      return new ResticKey(
+          SCrypt.generate(
+              password.getBytes(UTF_8), salt, cost.n(), cost.r(), cost.p(), ResticKey.BYTES));
+    }
   }
 }

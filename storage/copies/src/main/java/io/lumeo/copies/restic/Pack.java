@@ -2,6 +2,7 @@ package io.lumeo.copies.restic;
 
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.JobMemory;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -71,11 +72,14 @@ record Pack(ResticId id, List<PackEntry> entries) {
     if (length <= 0 || length > Math.min(end, MAX_HEADER_BYTES)) {
       return Optional.empty();
     }
-    return repository
-        .readPackIfPossible(id, end - length, length)
-        .flatMap(repository.key()::decrypt)
-        .flatMap(header -> decodeHeader(id, header))
-        .filter(pack -> pack.sizeBytes() == sizeBytes);
+    var sealed = repository.readPackIfPossible(id, end - length, length);
+    // A decoded entry takes about three times its stored size.
+    try (var _ = JobMemory.reserve(4L * length, "a pack header of " + repository.name())) {
+      return sealed
+          .flatMap(repository.key()::decrypt)
+          .flatMap(header -> decodeHeader(id, header))
+          .filter(pack -> pack.sizeBytes() == sizeBytes);
+    }
   }
 
   static Optional<Pack> decodeHeader(ResticId id, byte[] header) {

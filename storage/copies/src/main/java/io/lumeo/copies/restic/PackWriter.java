@@ -2,6 +2,7 @@ package io.lumeo.copies.restic;
 
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.JobMemory;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -88,7 +89,10 @@ final class PackWriter implements AutoCloseable {
       return;
     }
     uploads.submit(() -> {
-      var file = Pack.encode(full.entries, full.blobs, repository.key());
+      byte[] file;
+      try (var _ = JobMemory.reserve(full.sizeBytes, "a pack for " + repository.name())) {
+        file = Pack.encode(full.entries, full.blobs, repository.key());
+      }
       full.blobs.clear();
       var pack = new Pack(ResticId.of(file), full.entries);
       repository.store().put(FileKind.PACK.key(pack.id()), file);

@@ -189,7 +189,7 @@ public final class RepositoryChecker {
                 !readPacks.contains(pack.id()) && mustRead(pack, used.bytesIn(pack) > 0, sample))
             .toList();
     long totalBytes = readBytes + packs.stream().mapToLong(PackStatus::sizeBytes).sum();
-    try (var downloads = new TaskPipeline(4, progress)) {
+    try (var downloads = TaskPipeline.forTransfer(4, progress)) {
       for (var pack : packs) {
         keepAlive();
         readPacks.add(pack.id());

@@ -220,7 +220,7 @@ public final class RepositoryPruner {
     var copied = new HashSet<ResticId>();
     try (var packs =
             new PackWriter(repository, progress, pack -> live.put(pack.id(), pack.sizeBytes()));
-        var downloads = new TaskPipeline(2, progress)) {
+        var downloads = TaskPipeline.forTransfer(2, progress)) {
       long budgetBytes = freedBytes - freedBytes / 16; // the rest is for index files
       int total = toRewrite.size();
       do {

@@ -16,9 +16,9 @@ import io.lumeo.storage.StorageSystemException.Damaged;
 import io.lumeo.storage.StorageSystemException.Denied;
 import io.lumeo.storage.StorageSystemException.NotFound;
 import io.lumeo.storage.StorageSystemException.OutOfSpace;
-import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.StorageSystemException.Unreachable;
 import io.lumeo.storage.StorageSystemException.Unsupported;
+import io.lumeo.storage.content.JobMemory;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -340,38 +340,44 @@ public final class ResticRepository {
     }
   }
 
-  /// Fails early if a structure would take more than its share of the heap, which a server's I/O
-  /// needs too.
-  ///
-  /// @throws Refused if it needs more than half
-  public static void requireHeap(long bytes, String structure) throws Refused {
-    if (bytes > Runtime.getRuntime().maxMemory() / 2) {
-      throw new Refused(
-          "%s does not fit in this process's heap of %s; raise it with LUMEO_JAVA_OPTIONS=-Xmx%dg"
-              .formatted(
-                  structure,
-                  HumanFormat.bytes(Runtime.getRuntime().maxMemory()),
-                  1 + (Runtime.getRuntime().maxMemory() >> 29)));
-    }
-  }
-
   Damaged damaged(String object, String problem) {
     return new Damaged("%s/%s %s".formatted(name(), object, problem));
   }
 
-  private <T> T decode(String name, byte[] file, JsonReader<T> reader) throws Damaged {
-    var json = key.decrypt(file).orElseThrow(() -> damaged(name, "fails authentication"));
+  private <T> T decode(String name, byte[] file, JsonReader<T> reader)
+      throws StorageSystemException {
+    var structure = name() + "/" + name;
+    byte[] json;
+    try (var _ = JobMemory.reserve(file.length, structure)) {
+      json = key.decrypt(file).orElseThrow(() -> damaged(name, "fails authentication"));
+    }
     try {
       if (json.length > 0 && json[0] == COMPRESSED) {
         try (var in =
             new ZstdInputStreamNoFinalizer(new ByteArrayInputStream(json, 1, json.length - 1))) {
-          json = in.readNBytes(FileKind.INDEX.maxBytes);
+          json = JobMemory.read(in, FileKind.INDEX.maxBytes, structure);
         }
       }
-      return reader.read(Json.read("it", json));
+      try (var _ = JobMemory.reserve(parsedBytes(json), structure)) {
+        return reader.read(Json.read("it", json));
+      }
     } catch (IOException e) {
       throw damaged(name, "is invalid: " + HumanFormat.sanitize(String.valueOf(e.getMessage())));
     }
+  }
+
+  /// Estimates the heap that a JSON document takes as maps, lists and strings.
+  private static long parsedBytes(byte[] json) {
+    long bytes = 0;
+    for (byte character : json) {
+      bytes +=
+          switch (character) {
+            case '{' -> 200;
+            case '[', ',' -> 72;
+            default -> 4;
+          };
+    }
+    return bytes;
   }
 
   private static ResticSnapshot readSnapshot(ResticId id, @Nullable Object json)
@@ -413,7 +419,9 @@ public final class ResticRepository {
   private static Map<ResticId, ObjectSummary> list(ObjectStore store, FileKind kind)
       throws StorageSystemException {
     var files = new LinkedHashMap<ResticId, ObjectSummary>();
+    var structure = "the listing of " + store.name();
     for (var object : store.list(kind.directory)) {
+      JobMemory.require(0, structure);
       ResticId.parse(object.key().substring(object.key().lastIndexOf('/') + 1))
           .filter(id -> kind.key(id).equals(object.key()))
           .ifPresent(id -> files.put(id, object));

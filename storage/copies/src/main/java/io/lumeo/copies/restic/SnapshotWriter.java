@@ -10,6 +10,7 @@ import io.lumeo.copies.restic.BlobIndex.PackState;
 import io.lumeo.copies.restic.BlobIndex.PackStatus;
 import io.lumeo.storage.IoExceptionMapper;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.JobMemory;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.security.DigestOutputStream;
@@ -56,7 +57,7 @@ public final class SnapshotWriter implements AutoCloseable {
     this.progress = progress;
     snapshots = repository.snapshots().snapshots(); // before the index, which then covers them
     index = new BlobIndex(repository, BlobIndex.Mode.CHECKED, progress);
-    encoders = new TaskPipeline(ENCODERS, progress);
+    encoders = TaskPipeline.forTransfer(ENCODERS, progress);
     packs = new PackWriter(repository, progress, this::onUploaded);
   }
 
@@ -138,7 +139,11 @@ public final class SnapshotWriter implements AutoCloseable {
   public ResticId saveTree(List<TreeNode> nodes, Instant time) throws StorageSystemException {
     var digest = Sha256.newDigest();
     var length = new AtomicLong();
-    var sealed = encodeTree(nodes, time, digest, length);
+    byte[] sealed;
+    long ids = nodes.stream().mapToLong(node -> node.content().size()).sum();
+    try (var _ = JobMemory.reserve(2 * ids * COMPRESSED_ID_BYTES, "the blob list of the backup")) {
+      sealed = encodeTree(nodes, time, digest, length);
+    }
     var id = ResticId.read(digest.digest());
     if (!reuse(BlobType.TREE, id)) {
       packs.add(BlobType.TREE, id, sealed, Math.toIntExact(length.get()));

@@ -3,6 +3,7 @@ package io.lumeo.copies.restic;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Cancelled;
+import io.lumeo.storage.content.JobMemory;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.ExecutionException;
@@ -11,19 +12,21 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /// Runs a bounded number of tasks concurrently, and handles their results in order on the caller's
 /// thread. Not thread-safe.
 public final class TaskPipeline implements AutoCloseable {
   private static final long CANCEL_POLL_MILLIS = 200;
 
-  /// Platform threads: the tasks compress and encrypt, which would starve virtual threads.
   private final ExecutorService threads =
       Executors.newCachedThreadPool(Thread.ofPlatform().name("backup-", 0).daemon().factory());
 
   private final Deque<Future<Completion>> running = new ArrayDeque<>();
   private final int limit;
   private final ProgressMonitor progress;
+  private boolean isTransfer;
+  private JobMemory.@Nullable Reservation admission;
 
   /// A task, which runs on another thread.
   @FunctionalInterface
@@ -50,6 +53,14 @@ public final class TaskPipeline implements AutoCloseable {
     this.progress = progress;
   }
 
+  /// Creates the pipeline that moves a job's data. Its first task waits for the job's
+  /// [turn][JobMemory#admit].
+  public static TaskPipeline forTransfer(int limit, ProgressMonitor progress) {
+    var pipeline = new TaskPipeline(limit, progress);
+    pipeline.isTransfer = true;
+    return pipeline;
+  }
+
   /// Starts a task, first waiting for the oldest one if the limit is reached.
   ///
   /// @throws StorageSystemException if an earlier task has failed, or the work is cancelled
@@ -58,6 +69,12 @@ public final class TaskPipeline implements AutoCloseable {
     if (running.size() == limit) {
       awaitOldest().complete();
     }
+    if (admission != null) {
+      admission.renew();
+    } else if (isTransfer) {
+      admission = JobMemory.admit(progress);
+    }
+    JobMemory.require(0, "the work on this repository");
     running.add(threads.submit(task::run));
   }
 
@@ -75,6 +92,9 @@ public final class TaskPipeline implements AutoCloseable {
   public void close() {
     threads.shutdownNow();
     threads.close();
+    if (admission != null) {
+      admission.close();
+    }
   }
 
   static void checkNotCancelled(ProgressMonitor progress) throws Cancelled {

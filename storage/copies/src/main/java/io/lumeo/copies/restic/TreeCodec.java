@@ -1,6 +1,8 @@
 package io.lumeo.copies.restic;
 
 import io.lumeo.common.json.InvalidJsonException;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.content.JobMemory;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.time.Instant;
@@ -12,16 +14,23 @@ import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 import tools.jackson.core.ObjectReadContext;
 import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.StreamReadConstraints;
 import tools.jackson.core.StreamReadFeature;
 import tools.jackson.core.json.JsonFactory;
 
 /// Streams tree blobs, whose JSON takes 140 MB for a volume of 16 TiB.
 final class TreeCodec {
   private static final JsonFactory JSON =
-      JsonFactory.builder().disable(StreamReadFeature.AUTO_CLOSE_SOURCE).build();
+      JsonFactory.builder()
+          .streamReadConstraints(StreamReadConstraints.builder().maxStringLength(1 << 20).build())
+          .disable(StreamReadFeature.AUTO_CLOSE_SOURCE)
+          .build();
 
   /// Go's `fs.ModeDir`.
   private static final long DIRECTORY_MODE = 1L << 31;
+
+  private static final int IDS_PER_CHECK = 4096;
+  private static final String STRUCTURE = "a directory of the backup";
 
   private TreeCodec() {}
 
@@ -55,7 +64,7 @@ final class TreeCodec {
     }
   }
 
-  static List<TreeNode> read(InputStream in) throws InvalidJsonException {
+  static List<TreeNode> read(InputStream in) throws InvalidJsonException, Refused {
     var nodes = new ArrayList<TreeNode>();
     try (var json = JSON.createParser(ObjectReadContext.empty(), in)) {
       if (json.nextToken() != JsonToken.START_OBJECT) {
@@ -64,6 +73,7 @@ final class TreeCodec {
       for (var field = json.nextName(); field != null; field = json.nextName()) {
         if (json.nextToken() == JsonToken.START_ARRAY && field.equals("nodes")) {
           while (json.nextToken() != JsonToken.END_ARRAY) {
+            JobMemory.require(0, STRUCTURE);
             nodes.add(readNode(json));
           }
         } else {
@@ -76,7 +86,7 @@ final class TreeCodec {
     return nodes;
   }
 
-  private static TreeNode readNode(JsonParser json) throws InvalidJsonException {
+  private static TreeNode readNode(JsonParser json) throws InvalidJsonException, Refused {
     var name = "";
     long size = 0;
     var content = new ResticIdList();
@@ -92,6 +102,9 @@ final class TreeCodec {
         case "content" -> {
           while (json.nextToken() != JsonToken.END_ARRAY) {
             content.add(readId(json));
+            if (content.size() % IDS_PER_CHECK == 0) {
+              JobMemory.require(0, STRUCTURE);
+            }
           }
         }
         default -> json.skipChildren();

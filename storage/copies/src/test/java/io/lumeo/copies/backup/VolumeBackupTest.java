@@ -216,7 +216,7 @@ class VolumeBackupTest {
   }
 
   @Test
-  void largeBlobsListTheirFirstHoleInResticsChunks() {
+  void largeBlobsListTheirFirstHoleInResticsChunks() throws Exception {
     var layout = new ImageLayout(8 * MIB + 512 * KIB, 2 << 20);
     var table = new SlotTable(layout);
     table.set(0, ResticId.of(new byte[] {1}));
