@@ -158,7 +158,8 @@ class OpenApiConformanceTest {
       for (var flaw : document.flaws(operation, reply)) {
         wrong.add("%s answered what is not described: %s".formatted(operation, flaw));
       }
-      if (reply.body().equals("[]")) {
+      // DependencyFaultsIT reads the faults, which a healthy server lacks.
+      if (reply.body().equals("[]") && !operation.path().endsWith("/faults")) {
         wrong.add("%s answered with an empty list, which proves little".formatted(operation));
       }
     }
