@@ -37,7 +37,8 @@ class CommandHelpTest {
         .anyMatch(line -> line.contains("lumeo help all"));
   }
 
-  /// Each line of the resource is a command of release 0.2.0 and its options. `=` marks a value.
+  /// Each line of the resource is a command of an earlier release and its options. `=` marks a
+  /// value.
   @Test
   void everyReleasedCommandAndOptionIsStillAccepted() throws IOException {
     var softly = new SoftAssertions();

@@ -9,10 +9,10 @@ import java.util.List;
 /// The last release, built from this repository's history on first use. Thread-safe.
 public final class LastRelease {
   /// Its version.
-  public static final String VERSION = "0.2.0";
+  public static final String VERSION = "0.3.0";
 
   /// Its commit; a clone may lack the tag.
-  private static final String COMMIT = "20870243d75a19b672af621b133065f1abc4f8d5";
+  private static final String COMMIT = "ba66bd6504b7d7959cfbec4f16a026905237fd47";
 
   private LastRelease() {}
 
