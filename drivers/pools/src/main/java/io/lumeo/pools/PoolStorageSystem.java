@@ -278,7 +278,7 @@ public final class PoolStorageSystem implements StorageSystem {
                       .add(new VolumeRange(offset, lengthBytes));
                   int count = written.size() + emptied.size();
                   if (count % MAPPINGS_PER_STEP == 0
-                      && !JobMemory.hasRoom(BYTES_PER_RANGE * count)) {
+                      && !JobMemory.hasCapacity(BYTES_PER_RANGE * count)) {
                     isTooLarge.set(true);
                   }
                   return count < limit && !isTooLarge.get();

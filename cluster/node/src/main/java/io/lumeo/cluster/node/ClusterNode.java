@@ -7,6 +7,7 @@ import io.lumeo.cluster.network.JoinToken;
 import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.network.SerialEventLoop;
 import io.lumeo.cluster.network.TlsRpcServer;
+import io.lumeo.cluster.node.GatewayBootstrap.GatewayComponents;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.EventLoop;

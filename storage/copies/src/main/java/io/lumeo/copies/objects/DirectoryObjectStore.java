@@ -160,7 +160,7 @@ record DirectoryObjectStore(Path root, RateLimiter limiter, CacheDirectory cache
                       root.relativize(file).toString(),
                       attributes.size(),
                       attributes.lastModifiedTime().toInstant()));
-              isTooLarge.set(!JobMemory.hasRoom(0));
+              isTooLarge.set(!JobMemory.hasCapacity(0));
               return isTooLarge.get() ? FileVisitResult.TERMINATE : FileVisitResult.CONTINUE;
             }
 

@@ -65,17 +65,18 @@ public final class JobMemory {
     }
   }
 
-  /// Checks that the heap has room for `bytes` more; 0 for a structure that grows in small steps.
+  /// Checks that the heap has capacity for `bytes` more; 0 for a structure that grows in small
+  /// steps.
   ///
   /// @throws Refused if it has not
   public static void require(long bytes, String structure) throws Refused {
-    if (!hasRoom(bytes)) {
+    if (!hasCapacity(bytes)) {
       throw exceeded(structure);
     }
   }
 
-  /// Returns whether the heap has room for `bytes` more, if necessary after a collection.
-  public static boolean hasRoom(long bytes) {
+  /// Returns whether the heap has capacity for `bytes` more, if necessary after a collection.
+  public static boolean hasCapacity(long bytes) {
     if (usedBytes() + bytes <= COLLECT_BYTES) {
       return true;
     }
@@ -94,7 +95,7 @@ public final class JobMemory {
             .formatted(structure, HumanFormat.bytes(HEAP_BYTES), 1 + (HEAP_BYTES >> 29)));
   }
 
-  /// Reads up to `maxBytes` of a stream of unknown length, if there is also room to copy them
+  /// Reads up to `maxBytes` of a stream of unknown length, if there is also capacity to copy them
   /// twice.
   ///
   /// @throws IOException if the stream fails
