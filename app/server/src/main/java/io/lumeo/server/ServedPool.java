@@ -1,10 +1,12 @@
 package io.lumeo.server;
 
+import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.cluster.network.NbdServerCredentials;
 import io.lumeo.cluster.network.NbdServerDirectory;
 import io.lumeo.cluster.network.NbdServerNames;
+import io.lumeo.common.RetryWindow;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.nbd.NbdCommandStatistics;
 import io.lumeo.nbd.NbdExportStatistics;
@@ -37,6 +39,7 @@ import java.net.UnixDomainSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
@@ -128,7 +131,26 @@ public final class ServedPool implements Closeable {
   }
 
   private static ThinVolumeManager openExisting(ServerOptions options) throws IOException {
-    rejectServed(options.directory());
+    // The lock decides, because after a crash any user may have the port in server.json.
+    var metadata = options.files().metadata();
+    if (!options.files().equals(PoolFiles.in(options.directory()))
+        || (Files.isRegularFile(metadata) && FileDevice.isLocked(metadata))) {
+      rejectServed(options.directory());
+    }
+    var retries = new RetryWindow(Duration.ofDays(1), Duration.ofSeconds(5));
+    while (true) {
+      try {
+        return takeOver(options);
+      } catch (StorageException.OutOfSpace full) { // replaying the mapping log may need space
+        LOG.log(Level.WARNING, "no volume is served until there is space: {0}", full.getMessage());
+        if (!retries.awaitNextAttempt()) {
+          throw full;
+        }
+      }
+    }
+  }
+
+  private static ThinVolumeManager takeOver(ServerOptions options) throws IOException {
     return PoolLockWaiter.takeOver(
         options.files(),
         () -> ServedPoolMarker.isServed(options.files()),
