@@ -1,6 +1,8 @@
 package io.lumeo.server;
 
+import io.lumeo.agent.AgentStartupException;
 import io.lumeo.agent.monitoring.StatelessAlertSender;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.supervisor.ComponentSupervisor;
 import io.lumeo.common.supervisor.SupervisedComponent;
 import io.lumeo.configuration.Configuration;
@@ -13,7 +15,6 @@ import io.lumeo.service.config.PoolConfigFiles;
 import io.lumeo.service.environment.ProcessEnvironment;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -34,6 +35,7 @@ final class ConfigurationMonitor implements ServerAgentRuntime.Factory {
 
   private volatile Optional<ServedPool> pool = Optional.empty();
   private volatile @Nullable SupervisedComponent files;
+  private volatile @Nullable Path openedFile;
   private volatile List<ConfigSourceFile> validSources = List.of();
 
   /// The configuration whose channels get the alerts that the agent cannot send.
@@ -63,21 +65,47 @@ final class ConfigurationMonitor implements ServerAgentRuntime.Factory {
   public Optional<ServerAgentRuntime> open(Optional<ServedPool> served) throws IOException {
     pool = served;
     if (isInPool) {
-      var directory = served.orElseThrow().directory();
-      try {
-        PoolConfigFiles.prepare(directory);
-      } catch (IOException e) {
-        throw ManagementApi.inDirectory(directory, e);
-      }
+      prepare(served.orElseThrow().directory());
     }
-    var fallback = fallback();
-    var configuration = fallback.isPresent() ? fallback.get() : readFiles();
-    active = () -> configuration;
-    var runtime =
-        ServerAgentRuntime.open(file(), configuration, fallback.isPresent(), environment, served);
+    var runtime = reopen().orElse(null);
+    if (runtime == null) {
+      var fallback = fallback();
+      var configuration = fallback.isPresent() ? fallback.get() : readFiles();
+      active = () -> configuration;
+      runtime =
+          ServerAgentRuntime.open(file(), configuration, fallback.isPresent(), environment, served);
+      resumed.set(fallback.isPresent() ? runtime : null);
+      openedFile = file();
+    }
     active = runtime::configuration;
-    resumed.set(fallback.isPresent() ? runtime : null);
     return Optional.of(isInPool ? runtime : runtime.allowRemoteAccess());
+  }
+
+  /// An outage of the state must not activate edits that nobody has applied.
+  private Optional<ServerAgentRuntime> reopen() throws IOException {
+    var last = active;
+    if (last == null || !file().equals(openedFile)) {
+      return Optional.empty();
+    }
+    try {
+      var runtime = ServerAgentRuntime.open(file(), last.get(), true, environment, pool);
+      resumed.updateAndGet(waiting -> waiting == null ? null : runtime);
+      return Optional.of(runtime);
+    } catch (AgentStartupException _) {
+      return Optional.empty(); // a new state has no history
+    }
+  }
+
+  /// Generates the default file, but not in place of a lost one, whose policies would vanish.
+  private void prepare(Path directory) throws IOException {
+    try (var trusted = TrustedDirectory.open(directory)) {
+      PoolConfigFiles.requireOwn(trusted);
+      if (file().toFile().length() > 0 || lastValid().find().isEmpty()) {
+        PoolConfigFiles.prepare(directory);
+      }
+    } catch (IOException e) {
+      throw ManagementApi.inDirectory(directory, e);
+    }
   }
 
   /// Files that hang are not read a second time.
@@ -113,14 +141,22 @@ final class ConfigurationMonitor implements ServerAgentRuntime.Factory {
     var file = file();
     SupervisedComponent.using("the file system of " + file);
     if (Files.notExists(file)) {
-      throw new NoSuchFileException(file.toString());
+      throw new IOException(
+          "%s does not exist; restore it%s"
+              .formatted(
+                  file,
+                  isInPool
+                      ? ", or for the defaults delete state/last-valid-configuration.json while the server is stopped"
+                      : ""));
     }
     var sources = new ConfigurationDirectory(file).read();
     if (sources.equals(validSources)) {
       // Unchanged for a whole interval, so no editor is still writing.
       Optional.ofNullable(resumed.getAndSet(null)).ifPresent(ServerAgentRuntime::reload);
     } else if (sources.getFirst().text().isEmpty()) {
-      throw new IOException(file + " is empty, as after a write to a full disk; restore it");
+      throw new IOException(
+          file
+              + " is empty, as after a write to a full disk; restore it, or add a comment if that is intended");
     } else {
       var _ = new ConfigurationFile(file).parse(sources);
       validSources = sources;

@@ -1,7 +1,5 @@
 package io.lumeo.server;
 
-import io.lumeo.accounts.AccountService;
-import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
@@ -42,7 +40,7 @@ public final class LumeoServer implements AutoCloseable {
   private final AtomicBoolean isMoving = new AtomicBoolean();
 
   private final ComponentSupervisor supervisor;
-  private final PendingAuditEvents events = new PendingAuditEvents();
+  private final PendingAuditEvents events;
 
   private volatile ManagementServer management;
   private boolean isClosed; // guarded by this
@@ -53,13 +51,15 @@ public final class LumeoServer implements AutoCloseable {
       InetSocketAddress address,
       Optional<ServedPool> pool,
       ServerAgentRuntime.Factory factory,
-      ComponentSupervisor supervisor)
+      ComponentSupervisor supervisor,
+      PendingAuditEvents events)
       throws IOException {
+    this.events = events;
     this.pool = pool;
     this.factory = factory;
     this.supervisor = supervisor;
     this.management = newManagement(directory, address);
-    pool.ifPresent(served -> served.setHolderListener(this::auditHolderChange));
+    events.setListener(() -> management.wakeAuditLog());
   }
 
   /// Opens or creates the pool and serves it, without a management runtime.
@@ -81,9 +81,10 @@ public final class LumeoServer implements AutoCloseable {
       throws IOException {
     ServedPool pool = null;
     try {
-      pool = ServedPool.open(options);
+      var events = new PendingAuditEvents();
+      pool = ServedPool.open(options, events::addHolderChange);
       return new LumeoServer(
-              options.directory(), options.rest(), Optional.of(pool), factory, supervisor)
+              options.directory(), options.rest(), Optional.of(pool), factory, supervisor, events)
           .startComponents(pool.isNew());
     } catch (IOException | RuntimeException e) {
       supervisor.close();
@@ -119,7 +120,8 @@ public final class LumeoServer implements AutoCloseable {
           directory,
           PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
       ServedPool.rejectServed(directory);
-      return new LumeoServer(directory, rest, Optional.empty(), factory, supervisor)
+      return new LumeoServer(
+              directory, rest, Optional.empty(), factory, supervisor, new PendingAuditEvents())
           .startComponents(!OwnerAccessToken.existsIn(directory));
     } catch (IOException | RuntimeException e) {
       supervisor.close();
@@ -153,14 +155,6 @@ public final class LumeoServer implements AutoCloseable {
         factory,
         supervisor,
         events);
-  }
-
-  private void auditHolderChange(String uuid, String description) {
-    events.add(
-        new AuditIntent("nbd", "local", "volume.holders", "", List.of(uuid)),
-        AuditResult.DONE,
-        description);
-    management.wakeAuditLog();
   }
 
   /// Closes the resources of an aborted startup; failures to close are reported too.
@@ -252,6 +246,12 @@ public final class LumeoServer implements AutoCloseable {
         supervisor) {
       pool.ifPresent(ServedPool::failWaitingWrites);
       management.stop();
+    } finally {
+      try {
+        management.savePendingEvents();
+      } catch (IOException e) {
+        LOG.log(Level.WARNING, e.getMessage());
+      }
     }
   }
 
@@ -308,8 +308,8 @@ public final class LumeoServer implements AutoCloseable {
 
   private void restartManagement(InetSocketAddress address, Path source, Path target) {
     var directory = pool.orElseThrow().directory();
-    events.add(
-        new AuditIntent(AccountService.OWNER, "local", "pool.move", "", List.of("pools/pool")),
+    events.addPoolChange(
+        "pool.move",
         directory.equals(target) ? AuditResult.DONE : AuditResult.FAILED,
         "move the pool from %s to %s".formatted(source, target));
     try {

@@ -9,7 +9,6 @@ import io.lumeo.configuration.settings.ServerSettings;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.TlsCertificateFiles;
 import io.lumeo.problem.Problem;
-import io.lumeo.rest.RequestAuditor;
 import io.lumeo.rest.RestServer;
 import io.lumeo.rest.operations.PoolMoveEndpoints;
 import io.lumeo.rest.operations.RestEndpointRegistry;
@@ -95,25 +94,24 @@ final class ManagementApi implements Closeable {
 
   /// Replaces the routes with those of the pool, for its owner only.
   void serveWithoutAgent() throws IOException {
-    servePool(builder());
+    servePool(builder(), ownSystem("local"));
   }
 
   /// As [#serveWithoutAgent], while the agent cannot be opened.
-  void serveWithoutState(RequestAuditor rejector) throws IOException {
-    servePool(builder().auditor(rejector).withoutState());
+  void serveWithoutState(UnauditedChangeRejector rejector) throws IOException {
+    servePool(
+        builder().auditor(rejector).withoutState(),
+        ownSystem("local").map(own -> own.with(rejector.guard(own.system(), directory))));
   }
 
-  private void servePool(RestServer.Builder http) throws IOException {
-    replace(
-        http,
-        new StorageSystemRegistry(Optional.empty(), ownSystem("local"), poolState()),
-        Optional.empty());
+  private void servePool(RestServer.Builder http, Optional<ManagedHost> own) throws IOException {
+    replace(http, new StorageSystemRegistry(Optional.empty(), own, poolState()), Optional.empty());
   }
 
   /// Listens on the wanted address.
   ///
   /// @param auditor for the case that no agent has started the API yet
-  synchronized void checkListener(RequestAuditor auditor) throws IOException {
+  synchronized void checkListener(UnauditedChangeRejector auditor) throws IOException {
     if (current.isEmpty()) {
       serveWithoutState(auditor);
     }

@@ -7,7 +7,7 @@ import io.lumeo.common.supervisor.IsolatedTaskRunner;
 import io.lumeo.common.supervisor.SupervisedComponent;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.rest.RequestAuditor;
+import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -22,7 +22,7 @@ import java.util.concurrent.atomic.AtomicReference;
 /// the agent. It is replaced when the pool moves.
 ///
 /// The agent is open only while its state works. Without it the API serves only the owner, and
-/// rejects every change. Thread-safe.
+/// [rejects changes][UnauditedChangeRejector]. Thread-safe.
 final class ManagementServer {
   private static final System.Logger LOG = System.getLogger(ManagementServer.class.getName());
 
@@ -37,7 +37,7 @@ final class ManagementServer {
   private final ServerAgentRuntime.Factory factory;
   private final ComponentSupervisor supervisor;
   private final PendingAuditEvents events;
-  private final RequestAuditor rejector;
+  private final UnauditedChangeRejector rejector;
   private final ComponentSupervisor.Registration shortageReport;
   private final Map<String, SupervisedComponent> components = new ConcurrentHashMap<>();
 
@@ -47,9 +47,8 @@ final class ManagementServer {
       new IOException("the state database or the audit log does not respond");
   private volatile boolean isAgentEnabled;
 
-  // Only the state's thread uses these.
-  private int failedChecks;
-  private boolean isUnmanaged;
+  private volatile boolean isUnmanaged;
+  private int failedChecks; // only the state's thread uses it
 
   ManagementServer(
       ManagementApi api,
@@ -62,7 +61,7 @@ final class ManagementServer {
     this.factory = factory;
     this.supervisor = supervisor;
     this.events = events;
-    this.rejector = new UnauditedChangeRejector(() -> stateFailure);
+    this.rejector = new UnauditedChangeRejector(() -> stateFailure, events);
     this.shortageReport =
         supervisor.watch(() ->
             shortage.stream()
@@ -94,6 +93,13 @@ final class ManagementServer {
   void wakeAuditLog() {
     Optional.ofNullable(components.get(StatelessAlertSender.AUDIT_LOG))
         .ifPresent(SupervisedComponent::wake);
+  }
+
+  /// Keeps the events that are not audited yet for the next server.
+  void savePendingEvents() throws IOException {
+    if (pool.isPresent() && !isUnmanaged) {
+      events.save(pool.get().directory());
+    }
   }
 
   ManagementApi api() {
@@ -194,10 +200,12 @@ final class ManagementServer {
 
   private void checkAuditLog() throws IOException {
     var open = runtime;
-    shortage = open.flatMap(ServerAgentRuntime::warning);
-    if (open.isPresent()) {
-      open.get().checkAuditLog();
-      events.flush(open.get());
+    try (Closeable _ = this::savePendingEvents) {
+      shortage = open.flatMap(ServerAgentRuntime::warning);
+      if (open.isPresent()) {
+        open.get().checkAuditLog();
+        events.flush(open.get());
+      }
     }
   }
 

@@ -79,13 +79,18 @@ public final class ServedPool implements Closeable {
   private volatile boolean closing;
 
   /// Takes over a pool that is open; the caller closes it if this fails.
-  private ServedPool(ServerOptions options, ThinVolumeManager volumes, boolean isNew)
+  private ServedPool(
+      ServerOptions options,
+      ThinVolumeManager volumes,
+      boolean isNew,
+      PoolHolderStore.HolderListener holders)
       throws IOException {
     this.options = options;
     this.volumes = volumes;
     this.isNew = isNew;
     volumes.addListener(ServedPool::log);
     this.exports = new PoolNbdExports(volumes);
+    exports.holderStore().setListener(holders);
     this.service = new PoolHandle(volumes, new NbdClients());
     this.nbd = startNbd();
 
@@ -97,7 +102,8 @@ public final class ServedPool implements Closeable {
   /// Opens or creates the pool and starts serving it.
   ///
   /// @throws StorageException.Busy if the pool is open elsewhere or a port is in use
-  static ServedPool open(ServerOptions options) throws IOException {
+  static ServedPool open(ServerOptions options, PoolHolderStore.HolderListener holders)
+      throws IOException {
     options.check();
     var first = new PoolBootstrapper(options);
     var isNew = first.isNeeded();
@@ -113,7 +119,7 @@ public final class ServedPool implements Closeable {
             .requireOwnedByCaller(); // control of the token or the configuration is control of this
         // process
       }
-      return new ServedPool(options, volumes, isNew);
+      return new ServedPool(options, volumes, isNew, holders);
     } catch (IOException | RuntimeException e) {
       LumeoServer.close(volumes, e);
       throw e;
@@ -172,7 +178,7 @@ public final class ServedPool implements Closeable {
         throw e;
       }
       throw new StorageException.Busy(
-          ("NBD: %s; stop the process that uses the address, or choose another with --socket")
+          "NBD: %s; stop the process that uses the address, or choose another with --socket"
               .formatted(e.getMessage()));
     }
   }
@@ -431,10 +437,6 @@ public final class ServedPool implements Closeable {
   void failWaitingWrites() {
     nbd.prepareForRestart();
     volumes.failWaitingWrites();
-  }
-
-  void setHolderListener(PoolHolderStore.HolderListener listener) {
-    exports.holderStore().setListener(listener);
   }
 
   /// Finishes requests in flight, commits, and closes the pool.

@@ -40,12 +40,47 @@ class DegradedServerIT {
       flush();
       assertThat(server.log()).contains("configuration is failing", "@dayly");
       assertThat(lumeo("doctor --dir DIR/pool", 14)).contains("configuration", "@dayly");
+      assertThat(LumeoInProcess.run("doctor --config DIR/server.yaml", directory).output())
+          .contains("CRITICAL", "@dayly");
 
       configure("@hourly");
       server.awaitTrue(
           () -> Files.readString(directory.resolve("audit.jsonl")).contains("version 2"));
       assertThat(lumeo("pool list --dir DIR/pool", 0)).doesNotContain("failing");
     }
+  }
+
+  @Test
+  void anEmptiedFileIsNotReplacedByTheDefaults() throws Exception {
+    var pool = directory.resolve("pool");
+    try (var server = LumeoProcess.up(pool)) {
+      server.awaitTrue(() -> Files.exists(pool.resolve("state/last-valid-configuration.json")));
+    }
+    Files.writeString(pool.resolve("lumeo.yaml"), "");
+
+    assertThat(lumeo("up DIR/pool --rest 0", 0))
+        .contains("lumeo.yaml is empty")
+        .doesNotContain("state is failing");
+    assertThat(pool.resolve("lumeo.yaml")).isEmptyFile();
+  }
+
+  @Test
+  void anExtensionWithoutStateIsAuditedByTheNextServer() throws Exception {
+    var pool = directory.resolve("pool");
+    lumeo("up DIR/pool --rest 0 --data-size 8M", 0);
+    var state = pool.resolve("state/state.db");
+    var intact = Files.readAllBytes(state);
+    Files.writeString(state, "garbage".repeat(1000));
+    try (var _ = LumeoProcess.up(pool)) {
+      lumeo("pool extend --data 16M --dir DIR/pool", 0);
+    }
+    Files.write(state, intact);
+
+    assertThat(lumeo("up DIR/pool --rest 0", 0)).contains("of 16 MiB");
+    assertThat(pool.resolve("state/audit.jsonl"))
+        .content()
+        .containsOnlyOnce("pool.request-extension");
+    assertThat(pool.resolve("pending-audit.json")).doesNotExist();
   }
 
   @Test

@@ -112,6 +112,11 @@ final class DependencyFaultRunner {
           .as("components that are missing in the table")
           .allMatch(name -> INTERNAL.contains(name) || ServerDependency.covers(name));
       if (!cell.atStart()) {
+        if (cell.dependency() == ServerDependency.POSTGRESQL) {
+          // A draft that would stop the snapshots if the outage activated it.
+          Files.writeString(
+              rig.file(), Files.readString(rig.file()).replace("name: db", "name: none"));
+        }
         expectFault(server, rig.inject(cell.fault()));
         if (cell.fault() == ServerDependency.Fault.HANGING) {
           try (var _ = rig.inject(cell.fault())) {

@@ -204,6 +204,12 @@ public final class Agent implements AutoCloseable {
     var known = new RedactedSecretRegistry(dependencies.secrets());
     var database = StateDatabase.open(configuration.stateLocation(known.secrets()));
     try {
+      if (!database.hasComponent("audit") && configuration.audit().file().toFile().length() > 0) {
+        LOG.log(
+            System.Logger.Level.WARNING,
+            "{0} is empty although there is an audit log, so the accounts and the history are lost, and earlier snapshots are no longer pruned; restore it from a backup",
+            database);
+      }
       var history = ConfigurationHistory.open(database, dependencies.time());
       var source =
           new ConfigurationLoader(

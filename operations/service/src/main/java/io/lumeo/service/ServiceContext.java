@@ -59,6 +59,16 @@ public interface ServiceContext {
   /// @throws IOException if the configuration is unreadable or invalid
   StorageSystemHandle open(String system) throws StorageSystemException, IOException;
 
+  /// Like [#open(String)], for a change that needs neither the configuration nor the state. If they
+  /// are unusable, a served pool is still opened, because its server audits the change.
+  ///
+  /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
+  /// @throws IOException if they are unusable and the system has no server
+  default StorageSystemHandle openDespiteFaults(String system)
+      throws StorageSystemException, IOException {
+    return open(system);
+  }
+
   /// Opens a host of a configuration, without contacting it.
   ///
   /// @throws StorageSystemException if the system is invalid or its driver cannot be opened

@@ -51,7 +51,7 @@ public final class VolumeHolderTable {
     ThinPool.RepeatableWrite write = () -> tryReplace(id, expected, next, mustPersist);
     var guests =
         next.select(it -> it.kind() == VolumeHolder.Kind.GUEST && !expected.entries().contains(it));
-    return mustPersist || guests.isEmpty() ? write.run() : pool.writeWhenSpaceAllows(write);
+    return (mustPersist || guests.isEmpty()) ? write.run() : pool.writeWhenSpaceAllows(write);
   }
 
   private boolean tryReplace(

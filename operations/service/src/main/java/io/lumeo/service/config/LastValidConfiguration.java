@@ -39,7 +39,7 @@ public record LastValidConfiguration(Path file, boolean isInPool, ProcessEnviron
 
   /// Replaces the copy with valid sources. Does nothing if this user has no cache directory.
   ///
-  /// @throws IOException if it cannot be written; an outdated copy is then deleted if possible
+  /// @throws IOException if it cannot be written; the previous copy then stays
   public void save(List<ConfigSourceFile> sources) throws IOException {
     var directory = directory();
     if (directory.isEmpty()) {
@@ -47,14 +47,10 @@ public record LastValidConfiguration(Path file, boolean isInPool, ProcessEnviron
     }
     var content = Json.writeString(sources).getBytes(StandardCharsets.UTF_8);
     try (var trusted = TrustedDirectory.open(directory.get())) {
-      boolean exists = trusted.exists(name());
-      if (exists && Arrays.equals(trusted.readOwnedByCaller(name(), MAX_BYTES), content)) {
-        return;
+      if (!trusted.exists(name())
+          || !Arrays.equals(trusted.readOwnedByCaller(name(), MAX_BYTES), content)) {
+        trusted.write(name(), content, TrustedDirectory.PRIVATE);
       }
-      if (exists) {
-        trusted.delete(name());
-      }
-      trusted.write(name(), content, TrustedDirectory.PRIVATE);
     } catch (IOException e) {
       throw new IOException(
           "cannot keep a copy of %s in %s: %s"

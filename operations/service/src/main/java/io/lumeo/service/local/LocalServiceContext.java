@@ -19,6 +19,7 @@ import io.lumeo.service.ServiceContext;
 import io.lumeo.service.StorageSystemHandle;
 import io.lumeo.service.SystemObserver;
 import io.lumeo.service.UserInteraction;
+import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.config.FileConfigurationStore;
 import io.lumeo.service.config.PoolConfigFiles;
@@ -105,6 +106,29 @@ public record LocalServiceContext(
     var located = locator().locate(system);
     var opened = located.open();
     return new StorageSystemHandle(opened.setup(), opened.configuration(), located::names);
+  }
+
+  @Override
+  public StorageSystemHandle openDespiteFaults(String system)
+      throws StorageSystemException, IOException {
+    try {
+      return open(system);
+    } catch (StateDatabaseException | StorageException.InvalidArgument fault) {
+      var located = locator().locate(system);
+      var directory =
+          located.directory().filter(StorageDirectories::containsPool).orElseThrow(() -> fault);
+      if (RunningServerInfo.find(directory).isEmpty()) {
+        throw fault;
+      }
+      warn(String.valueOf(fault.getMessage()));
+      var host =
+          new HostResolver(environment)
+              .setup(HostResolver.inDirectory("local", directory), located.state(), false);
+      return new StorageSystemHandle(
+          host.with(new ServerRequiredSystem(host.system(), directory)),
+          Optional.empty(),
+          located::names);
+    }
   }
 
   @Override

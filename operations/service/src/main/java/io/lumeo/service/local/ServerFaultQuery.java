@@ -2,11 +2,13 @@ package io.lumeo.service.local;
 
 import io.lumeo.common.BoundedProbes;
 import io.lumeo.common.supervisor.ComponentSupervisor;
+import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.ServerSettings;
 import io.lumeo.host.StorageDirectories;
 import io.lumeo.problem.Problem;
 import io.lumeo.service.client.PoolServerClient;
 import io.lumeo.service.config.ConfigurationFile;
+import io.lumeo.service.config.LastValidConfiguration;
 import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.service.environment.StorageSystemSelector;
 import io.lumeo.storage.StorageSystemException;
@@ -49,6 +51,19 @@ record ServerFaultQuery(ProcessEnvironment environment, StorageSystemSelector se
     }
   }
 
+  private Optional<Configuration> configuration() throws IOException {
+    try {
+      return ConfigurationFile.readIfPresent(selector.configuration(), environment);
+    } catch (IOException e) {
+      var file =
+          ConfigurationFile.pathOf(selector.configuration(), environment)
+              .toAbsolutePath()
+              .normalize();
+      return Optional.of(
+          new LastValidConfiguration(file, false, environment).find().orElseThrow(() -> e));
+    }
+  }
+
   private Optional<Path> serverDirectory(String system) throws IOException {
     var named = StorageAddress.directoryOf(system).or(selector::directory);
     if (named.isPresent()) {
@@ -59,7 +74,7 @@ record ServerFaultQuery(ProcessEnvironment environment, StorageSystemSelector se
     if (pool.isPresent() && environment.untrustedPoolReason().isEmpty()) {
       return pool;
     }
-    return ConfigurationFile.readIfPresent(selector.configuration(), environment)
+    return configuration()
         .map(configuration ->
             configuration
                 .server()

@@ -10,8 +10,8 @@ import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import java.nio.file.Path;
 
-/// A decorator for another user's pool that rejects changes once its server has stopped. The caller
-/// must not write the owner's audit log, so the changes would go unaudited.
+/// A decorator that rejects changes once a pool's server has stopped. It is for callers that cannot
+/// write the audit log, such as another user than the owner.
 public final class ServerRequiredSystem extends ForwardingStorageSystem {
   private final Path directory;
 
@@ -40,8 +40,7 @@ public final class ServerRequiredSystem extends ForwardingStorageSystem {
   private StorageSystem served() throws StorageSystemException {
     if (!AttachmentAwareStorageSystem.driverOf(system).recordsChanges()) {
       throw new StorageSystemException.Denied(
-          ("cannot audit the change: %s belongs to another user and its server has stopped;"
-                  + " run the command as that user")
+          "cannot audit the change in %s: its server has stopped; start it, or run the command as the pool's owner"
               .formatted(directory));
     }
     return system;

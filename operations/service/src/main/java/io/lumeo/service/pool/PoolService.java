@@ -44,7 +44,9 @@ public record PoolService(ServiceContext context) {
       StorageAddress pool, @Nullable SizeChange data, @Nullable SizeChange metadata)
       throws StorageSystemException, IOException {
     return ChangeRunner.run(
-        context, pool.system(), names -> extension(thinPool(names, pool), data, metadata));
+        context,
+        context.openDespiteFaults(pool.system()),
+        names -> extension(thinPool(names, pool), data, metadata));
   }
 
   /// Changes the settings of a thin pool, in as many plans as its driver needs.
