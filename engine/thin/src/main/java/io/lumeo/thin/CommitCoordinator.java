@@ -54,6 +54,9 @@ final class CommitCoordinator {
   private final FreeSpaceManager space;
   private final PoolClock clock;
 
+  /// Allocated in advance, for a lack of memory.
+  private final Runnable retryAction = this::commitWithoutWaiting;
+
   /// The commit that has a leader but has not started.
   private final AtomicReference<@Nullable GroupCommitBatch> next = new AtomicReference<>();
 
@@ -104,8 +107,8 @@ final class CommitCoordinator {
   /// Schedules a commit within the commit period, after a change.
   void schedule() {
     if (!scheduled) {
-      scheduled = true;
       clock.schedule(pool.options().commitPeriod(), this::runScheduledCommit);
+      scheduled = true;
     }
     if (pool.metadata().dirtyBlockCount() > SOFT_DIRTY_LIMIT) {
       scheduleEarly();
@@ -122,8 +125,8 @@ final class CommitCoordinator {
   /// Schedules a commit as soon as possible.
   void scheduleEarly() {
     if (!scheduledEarly) {
-      scheduledEarly = true;
       clock.schedule(Duration.ZERO, this::runScheduledCommit);
+      scheduledEarly = true;
     }
   }
 
@@ -144,11 +147,9 @@ final class CommitCoordinator {
       return;
     }
     try {
-      joinOrLead(BatchMode.IMMEDIATE);
-    } catch (DiskFullException full) {
-      disk.onRefusal(full.refusal); // which repeats the commit
+      commitOrBeginShortage();
     } catch (OutOfMemoryError _) {
-      clock.schedule(MEMORY_RETRY_DELAY, this::commitWithoutWaiting);
+      clock.reschedule(MEMORY_RETRY_DELAY, retryAction);
     } catch (IOException e) {
       // Closing the pool commits, so a commit rejected just afterwards loses nothing.
       if (!pool.isClosed()) {
@@ -156,6 +157,14 @@ final class CommitCoordinator {
       }
     } finally {
       pool.events.deliver();
+    }
+  }
+
+  private void commitOrBeginShortage() throws IOException {
+    try {
+      joinOrLead(BatchMode.IMMEDIATE);
+    } catch (DiskFullException full) {
+      disk.onRefusal(full.refusal); // which repeats the commit
     }
   }
 

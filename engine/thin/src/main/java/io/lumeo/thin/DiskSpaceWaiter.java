@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 /// of a full pool. See `docs/design/io-path.md`. Thread-safe.
 ///
 /// A file system does not announce free space, so a *shortage* is polled. It begins with the first
-/// refusal, and ends when no writer waits and a trial write succeeds. The monitor is acquired after
-/// all other locks.
+/// refusal, and ends with a poll in which no writer waits, nothing is refused and a trial write
+/// succeeds. The monitor is acquired after all other locks.
 final class DiskSpaceWaiter {
   static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
@@ -25,6 +25,9 @@ final class DiskSpaceWaiter {
   private final Runnable commit;
   private final BooleanSupplier trialWrite;
 
+  /// Allocated in advance, for a lack of memory.
+  private final Runnable pollAction = this::poll;
+
   /// Runs each pause; null if writes are not repeated.
   private volatile @Nullable Consumer<Runnable> pauseRunner;
 
@@ -34,6 +37,7 @@ final class DiskSpaceWaiter {
   private long polls;
   private int waiters;
   private boolean hasTimedOut;
+  private boolean wasRefusedDuringPoll;
   private boolean isStopping;
 
   /// A refused write that is safe to repeat. Unlike a reached quota of a volume, it is worth a
@@ -93,8 +97,9 @@ final class DiskSpaceWaiter {
 
   /// Begins a shortage, unless there is one.
   synchronized void onRefusal(StorageException.OutOfSpace refusal) {
+    wasRefusedDuringPoll = true;
     if (!isFull) {
-      clock.schedule(POLL_INTERVAL, this::poll);
+      clock.schedule(POLL_INTERVAL, pollAction);
       isFull = true;
       announce(PoolMode.WRITE, PoolMode.OUT_OF_DATA_SPACE, String.valueOf(refusal.getMessage()));
     }
@@ -176,12 +181,15 @@ final class DiskSpaceWaiter {
   }
 
   private void poll() {
+    beginPoll();
     boolean hasSpace = false;
     try {
       commit.run();
       hasSpace = isIdle() && trialWrite.getAsBoolean();
     } finally {
-      endPoll(hasSpace);
+      if (endPoll(hasSpace)) {
+        clock.reschedule(POLL_INTERVAL, pollAction);
+      }
     }
     pool.events.deliver();
   }
@@ -190,19 +198,23 @@ final class DiskSpaceWaiter {
     return waiters == 0;
   }
 
-  private synchronized void endPoll(boolean hasSpace) {
+  private synchronized void beginPoll() {
+    wasRefusedDuringPoll = false;
+  }
+
+  /// Returns whether another poll is needed.
+  private synchronized boolean endPoll(boolean hasSpace) {
     polls++;
     notifyAll();
     if (pool.isClosed()) {
-      return;
+      return false;
     }
-    if (hasSpace && waiters == 0) {
+    if (hasSpace && waiters == 0 && !wasRefusedDuringPoll) {
       isFull = false;
       hasTimedOut = false;
       announce(PoolMode.OUT_OF_DATA_SPACE, PoolMode.WRITE, "the disk has free space again");
-    } else {
-      clock.schedule(POLL_INTERVAL, this::poll);
     }
+    return isFull;
   }
 
   private void announce(PoolMode from, PoolMode to, String reason) {

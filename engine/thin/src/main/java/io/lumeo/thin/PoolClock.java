@@ -3,6 +3,7 @@ package io.lumeo.thin;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
 
 /// A pool's clock and timer. Tests supply a simulated one to avoid waiting for timeouts.
 public interface PoolClock {
@@ -13,6 +14,19 @@ public interface PoolClock {
   /// Runs `action` once after `delay`, on a thread owned by the clock. The action must not throw.
   /// Canceling does not stop an action that has started.
   ScheduledTask schedule(Duration delay, Runnable action);
+
+  /// Like [#schedule], but waits out a lack of memory. For an action that schedules its own
+  /// successor, which nobody else would. Call without locks.
+  default void reschedule(Duration delay, Runnable action) {
+    while (true) {
+      try {
+        schedule(delay, action);
+        return;
+      } catch (OutOfMemoryError _) {
+        LockSupport.parkNanos(delay.toNanos()); // needs no memory
+      }
+    }
+  }
 
   /// Blocks until `signal` is complete, for at most `limit`. It may return early, and may complete
   /// `signal` itself.

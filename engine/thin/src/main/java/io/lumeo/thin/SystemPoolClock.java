@@ -59,7 +59,7 @@ final class SystemPoolClock implements PoolClock {
     try {
       actions.execute(action);
     } catch (OutOfMemoryError _) {
-      schedule(DISPATCH_RETRY, action); // a lost periodic commit would never be scheduled again
+      reschedule(DISPATCH_RETRY, action); // a lost periodic commit would never be scheduled again
     }
   }
 }

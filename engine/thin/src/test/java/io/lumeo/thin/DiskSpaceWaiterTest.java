@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Map;
@@ -77,7 +78,7 @@ class DiskSpaceWaiterTest {
       for (int step = 1; step <= 150; step++) {
         int block = random.nextInt(BLOCKS);
         try {
-          switch (random.nextInt(9)) {
+          switch (random.nextInt(10)) {
             case 0 -> writesLeft.set(random.nextInt(8));
             case 1 -> clock.advance(Duration.ofSeconds(1));
             case 2 -> assertSurvivesPowerCut(random, flushed, current, snapshots);
@@ -89,6 +90,16 @@ class DiskSpaceWaiterTest {
             case 4 -> {
               device.flush();
               flushed = current.clone();
+            }
+            case 5 -> { // a flush covers the writes since a commit was sealed and refused
+              writesLeft.set(random.nextInt(3));
+              clock.advance(options.commitPeriod());
+              writesLeft.set(Integer.MAX_VALUE);
+              write(device, block, step);
+              current[block] = step;
+              device.flush();
+              flushed = current.clone();
+              assertSurvivesPowerCut(random, flushed, current, snapshots);
             }
             default -> {
               write(device, block, step);
@@ -133,6 +144,86 @@ class DiskSpaceWaiterTest {
               PoolMode.OUT_OF_DATA_SPACE,
               PoolMode.WRITE);
       assertThat(pool.status().dataUsedBlocks()).isZero();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void flushAfterAFailedOneCoversTheWritesSinceTheSeal(boolean isStopping) throws IOException {
+    try (var pool = open(PoolOptions.DEFAULT.withNoSpaceTimeout(Duration.ofSeconds(1)), () -> {});
+        var device = open(pool, VOLUME)) {
+      write(device, 0, 1);
+      writesLeft.set(0);
+      if (isStopping) {
+        pool.failWaitingWrites();
+      }
+      assertThatThrownBy(device::flush).isInstanceOf(StorageException.OutOfSpace.class);
+      writesLeft.set(Integer.MAX_VALUE);
+      write(device, 0, 2);
+      write(device, 1, 3);
+      assertThat(pool.isCommitStalled()).isTrue();
+      device.flush();
+      assertSurvivesPowerCut(new Random(1), read(device), read(device), Map.of());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void pollThatCannotBeScheduledIsNotLost(int failingPoll) throws IOException {
+    var polls = new AtomicInteger();
+    var failing =
+        new PoolClock() {
+          @Override
+          public Instant now() {
+            return clock.now();
+          }
+
+          @Override
+          public ScheduledTask schedule(Duration delay, Runnable action) {
+            if (delay.equals(DiskSpaceWaiter.POLL_INTERVAL)
+                && polls.incrementAndGet() == failingPoll) {
+              throw new OutOfMemoryError("none left for the test");
+            }
+            return clock.schedule(delay, action);
+          }
+        };
+    try (var pool = ThinPool.open(metadata, data, PoolOptions.DEFAULT, failing)) {
+      pool.waitOutShortages(Runnable::run);
+      pool.createThin(VOLUME);
+      var device = open(pool, VOLUME);
+      write(device, 0, 1);
+      writesLeft.set(0);
+      clock.advance(pool.options().commitPeriod().plusSeconds(1));
+      assertThat(polls).hasValueGreaterThan(failingPoll);
+      writesLeft.set(Integer.MAX_VALUE);
+      clock.advance(DiskSpaceWaiter.POLL_INTERVAL);
+      assertThat(pool.mode()).isEqualTo(PoolMode.WRITE);
+      assertSurvivesPowerCut(new Random(1), read(device), read(device), Map.of());
+    }
+  }
+
+  @Test
+  void commitRefusedDuringTheTrialWriteIsRepeated() throws IOException {
+    var options =
+        PoolOptions.DEFAULT.withErrorIfNoSpace(true).withCommitPeriod(Duration.ofMinutes(5));
+    try (var pool = open(options, () -> {});
+        var device = open(pool, VOLUME)) {
+      write(device, 0, 1);
+      writesLeft.set(0);
+      assertThatThrownBy(() -> write(device, 1, 2)).isInstanceOf(StorageException.OutOfSpace.class);
+      var trials = new AtomicInteger();
+      data.inject((operation, _, _) -> {
+        if (operation == DiskFault.Operation.WRITE && trials.incrementAndGet() == 1) {
+          assertThatThrownBy(pool::commit).isInstanceOf(StorageException.OutOfSpace.class);
+        }
+      });
+      clock.advance(DiskSpaceWaiter.POLL_INTERVAL);
+      writesLeft.set(Integer.MAX_VALUE);
+      assertThat(trials).hasPositiveValue();
+      assertThat(pool.isDiskFull()).isTrue();
+      clock.advance(DiskSpaceWaiter.POLL_INTERVAL);
+      assertThat(pool.isDiskFull()).isFalse();
+      assertSurvivesPowerCut(new Random(1), read(device), read(device), Map.of());
     }
   }
 
