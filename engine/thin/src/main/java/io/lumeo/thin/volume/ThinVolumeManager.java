@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -56,6 +57,10 @@ public final class ThinVolumeManager implements Closeable {
   private final VolumeRollback rollback;
   private final VolumeResizer resizer;
   private final SnapshotComparer comparer;
+
+  /// Serializes changes of the options. Taken before the registry's lock, which a preallocation
+  /// must not hold.
+  private final ReentrantLock optionsLock = new ReentrantLock();
 
   /// The parameters of a new pool.
   ///
@@ -105,6 +110,7 @@ public final class ThinVolumeManager implements Closeable {
     this.pool = pool;
     this.catalog = catalog;
     registry = new VolumeRegistry(pool, catalog);
+    pool.deferEventsWhile(() -> registry.isLockHeld() || optionsLock.isHeldByCurrentThread());
     creator = new VolumeCreator(pool, catalog, clock, registry);
     deleter = new VolumeDeleter(pool, catalog, registry);
     rollback = new VolumeRollback(pool, catalog, clock, registry, deleter);
@@ -277,7 +283,7 @@ public final class ThinVolumeManager implements Closeable {
   /// afterwards.
   @Override
   public void close() throws IOException {
-    pool.failWaitingWrites(); // a change may be waiting under the lock
+    failWaitingWrites(); // a change may be waiting under the lock
     try (var _ = registry.lock();
         metadataFile;
         dataFile;
@@ -375,27 +381,38 @@ public final class ThinVolumeManager implements Closeable {
   /// @throws StorageException.ReadOnly if the pool was opened read-only and another option changes
   /// @throws IOException if the catalog cannot be written, or the space cannot be reserved
   public void setOptions(PoolOptions options) throws IOException {
-    try (var _ = registry.lock()) {
-      var stored = catalog.options();
-      if (!options.equals(stored.withReadOnly(options.readOnly()))) {
-        registry.requireWritable();
+    optionsLock.lock();
+    try {
+      changeOptions(options);
+    } finally {
+      optionsLock.unlock();
+      pool.deliverEvents();
+    }
+  }
+
+  private void changeOptions(PoolOptions options) throws IOException {
+    var stored = storedOptions();
+    if (!options.equals(stored.withReadOnly(options.readOnly()))) {
+      registry.requireWritable();
+    }
+    var before = pool.options();
+    try {
+      if (options.reserveSpace() && !stored.reserveSpace()) {
+        pool.setOptions(before.withReserveSpace(true)); // first, so that no new holes appear
+        pool.awaitDataDevice();
+        dataFile.reserveAll();
       }
-      var before = pool.options();
-      try {
-        if (options.reserveSpace() && !stored.reserveSpace()) {
-          pool.setOptions(before.withReserveSpace(true)); // first, so that no new holes appear
-          pool.awaitDataDevice();
-          dataFile.reserveAll();
-        }
-        if (!options.equals(stored)) {
+      if (!options.equals(stored)) {
+        try (var _ = registry.lock()) {
+          registry.requireOpen();
           catalog.setOptions(options);
         }
-      } catch (IOException e) {
-        pool.setOptions(before);
-        throw e;
       }
-      pool.setOptions(options);
+    } catch (IOException e) {
+      pool.setOptions(before);
+      throw e;
     }
+    pool.setOptions(options);
   }
 
   /// Returns the current status without committing.
@@ -473,7 +490,10 @@ public final class ThinVolumeManager implements Closeable {
   }
 
   /// Fails writes that wait for space, now and later. Used at shutdown.
+  ///
+  /// Also ends the waits for external origins that are being opened.
   public void failWaitingWrites() {
+    registry.externalOrigins().stopWaiting();
     pool.failWaitingWrites();
   }
 

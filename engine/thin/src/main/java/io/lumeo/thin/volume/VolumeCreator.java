@@ -86,12 +86,13 @@ final class VolumeCreator {
     VolumeValidator.checkSize(sizeBytes);
     VolumeValidator.checkQuota(quotaBytes);
     var sorted = VolumeValidator.validateTags(tags);
+    if (externalOrigin != null) {
+      registry.externalOrigins().check(externalOrigin);
+    }
     try (var _ = registry.lock()) {
+      registry.requireOpen();
       registry.requireWritable();
       registry.checkNameAvailable(name);
-      if (externalOrigin != null) {
-        ExternalOriginCache.check(externalOrigin);
-      }
       var volume =
           new ThinVolume(
               name,

@@ -1,6 +1,7 @@
 package io.lumeo.thin.volume;
 
 import io.lumeo.block.BlockDevice;
+import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.holder.VolumeHolders;
 import io.lumeo.problem.RemedyAction;
@@ -19,6 +20,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
@@ -66,7 +69,6 @@ public final class VolumeRegistry implements Closeable {
   VolumeRegistry(ThinPool pool, VolumeCatalog catalog) {
     this.pool = pool;
     this.catalog = catalog;
-    pool.deferEventsWhile(lock::isHeldByCurrentThread);
     pool.waitOutShortages(this::pause);
   }
 
@@ -79,6 +81,10 @@ public final class VolumeRegistry implements Closeable {
       lock.unlock();
       pool.deliverEvents();
     };
+  }
+
+  boolean isLockHeld() {
+    return lock.isHeldByCurrentThread();
   }
 
   /// Locks the names and the catalog for reading only.
@@ -220,11 +226,15 @@ public final class VolumeRegistry implements Closeable {
   /// @throws StorageException.NotFound if it was deleted
   ThinVolume requireVolume(ThinDeviceId id) throws StorageException {
     if (!names.contains(id)) {
-      throw new StorageException.NotFound(
-          "thin device %s was deleted concurrently".formatted(id),
-          RemedyAction.LIST_VOLUMES.of().withInstruction("run '{command}' to list volumes"));
+      throw deletedConcurrently(id);
     }
     return volume(id);
+  }
+
+  static StorageException deletedConcurrently(ThinDeviceId id) {
+    return new StorageException.NotFound(
+        "thin device %s was deleted concurrently".formatted(id),
+        RemedyAction.LIST_VOLUMES.of().withInstruction("run '{command}' to list volumes"));
   }
 
   ThinVolume volume(ThinDeviceId id) {
@@ -406,20 +416,21 @@ public final class VolumeRegistry implements Closeable {
   }
 
   ThinDevice open(ThinDeviceId id) throws IOException {
-    try (var _ = lock()) {
-      var volume = requireVolume(id);
-      if (catalog.entry(volume.id()) == null && pool.status().mode() == PoolMode.WRITE) {
-        update(volume, UnaryOperator.identity());
-      }
-      var device =
-          pool.openDevice(
-              volume.id(), volume.sizeBytes(), volume.isSnapshot(), externalOrigin(volume));
-      pool.setQuota(volume.id(), quotaBlocks(volume));
-      if (!volume.lostRanges().isEmpty()) {
-        device.setUnmapListener((begin, end) -> forgetLost(id, begin, end));
-      }
-      return device;
+    return withExternalOrigin(id, this::openLocked);
+  }
+
+  private ThinDevice openLocked(ThinVolume volume, @Nullable BlockDevice externalOrigin)
+      throws IOException {
+    var id = volume.id();
+    if (catalog.entry(id) == null && pool.status().mode() == PoolMode.WRITE) {
+      update(volume, UnaryOperator.identity());
     }
+    var device = pool.openDevice(id, volume.sizeBytes(), volume.isSnapshot(), externalOrigin);
+    pool.setQuota(id, quotaBlocks(volume));
+    if (!volume.lostRanges().isEmpty()) {
+      device.setUnmapListener((begin, end) -> forgetLost(id, begin, end));
+    }
+    return device;
   }
 
   /// Removes the bytes `[begin, end)` from a volume's lost ranges.
@@ -433,9 +444,41 @@ public final class VolumeRegistry implements Closeable {
     }
   }
 
-  @Nullable BlockDevice externalOrigin(ThinVolume volume) throws IOException {
-    var path = volume.externalOrigin();
-    return path == null ? null : externalOrigins.open(path, catalog.foreignOwner());
+  /// An operation on a volume and its open external origin, if it has one.
+  interface OriginOperation<T> {
+    T run(ThinVolume volume, @Nullable BlockDevice externalOrigin) throws IOException;
+  }
+
+  /// Runs an operation under the lock, which the caller must not hold. The wait for the origin is
+  /// outside the lock, so the volume is looked up again after it.
+  <T> T withExternalOrigin(ThinDeviceId id, OriginOperation<T> operation) throws IOException {
+    ThinVolume first = null;
+    while (true) {
+      String path;
+      CompletableFuture<FileDevice> opening;
+      try (var _ = lock()) {
+        var volume = requireVolume(id);
+        if (first == null) {
+          first = volume;
+        } else if (!catalog.uuid(first).equals(catalog.uuid(volume))) {
+          throw deletedConcurrently(id); // and its id reused
+        }
+        path = volume.externalOrigin();
+        if (path == null) {
+          return operation.run(volume, null);
+        }
+        requireOpen();
+        opening = externalOrigins.open(path, catalog.foreignOwner());
+        if (opening.state() == Future.State.SUCCESS) {
+          return operation.run(volume, opening.resultNow());
+        }
+      }
+      externalOrigins.await(path, opening);
+    }
+  }
+
+  ExternalOriginCache externalOrigins() {
+    return externalOrigins;
   }
 
   /// Closes the external origins.

@@ -33,31 +33,39 @@ final class VolumeRollback {
   }
 
   ThinVolume rollback(ThinDeviceId volumeId, ThinDeviceId snapshotId) throws IOException {
-    try (var _ = registry.lock()) {
-      registry.requireWritable();
-      var target = registry.requireVolume(volumeId);
-      var source = registry.requireVolume(snapshotId);
-      if (target.isSnapshot()) {
-        throw new StorageException.InvalidArgument(
-            "cannot roll back '%s': it is a snapshot; roll back a volume, or clone the snapshot"
-                .formatted(target.name()));
-      }
-      if (target.id().equals(source.id())) {
-        throw new StorageException.InvalidArgument(
-            "'%s' cannot be rolled back to itself; specify a snapshot".formatted(target.name()));
-      }
-      registry.holdersOf(target).requireUnused(target.name());
-      registry.resolveRollbacks();
-      var externalOrigin = registry.externalOrigin(source);
-      var after =
-          target
-              .withSize(source.sizeBytes())
-              .withExternalOrigin(source.externalOrigin())
-              .withLostRanges(source.lostRanges());
-      rollBackContent(target, after, source.id(), externalOrigin);
-      catalog.putInMemory(registry.entry(after)); // applies even if the catalog cannot be written
-      return registry.update(target, _ -> after);
+    registry.requireWritable();
+    var requested = registry.get(volumeId);
+    return registry.withExternalOrigin(
+        snapshotId, (source, origin) -> rollBackLocked(requested, source, origin));
+  }
+
+  private ThinVolume rollBackLocked(
+      ThinVolume requested, ThinVolume source, @Nullable BlockDevice externalOrigin)
+      throws IOException {
+    registry.requireWritable();
+    var target = registry.requireVolume(requested.id());
+    if (!catalog.uuid(target).equals(catalog.uuid(requested))) {
+      throw VolumeRegistry.deletedConcurrently(target.id()); // and its id reused
     }
+    if (target.isSnapshot()) {
+      throw new StorageException.InvalidArgument(
+          "cannot roll back '%s': it is a snapshot; roll back a volume, or clone the snapshot"
+              .formatted(target.name()));
+    }
+    if (target.id().equals(source.id())) {
+      throw new StorageException.InvalidArgument(
+          "'%s' cannot be rolled back to itself; specify a snapshot".formatted(target.name()));
+    }
+    registry.holdersOf(target).requireUnused(target.name());
+    registry.resolveRollbacks();
+    var after =
+        target
+            .withSize(source.sizeBytes())
+            .withExternalOrigin(source.externalOrigin())
+            .withLostRanges(source.lostRanges());
+    rollBackContent(target, after, source.id(), externalOrigin);
+    catalog.putInMemory(registry.entry(after)); // applies even if the catalog cannot be written
+    return registry.update(target, _ -> after);
   }
 
   /// Keeps the size and external origin consistent with the content across a power failure: the
