@@ -137,10 +137,15 @@ class S3WebTrafficIT {
     sdk(upload.formatted(4)).expectSuccess();
 
     cluster.lumeo("client rule other/ --replicas 3").expectSuccess();
-    assertThat(
-            sdk("s3.create_bucket(Bucket='other'); s3.put_object(Bucket='other', Key='k', Body=b'x')")
-                .stderr())
-        .contains("ServiceUnavailable", "1 available, but min-replicas is 2", "--min-replicas 1");
+    sdk("s3.create_bucket(Bucket='other')").expectSuccess();
+    // A gateway caches the rules for two heartbeats.
+    await()
+        .untilAsserted(() ->
+            assertThat(sdk("s3.put_object(Bucket='other', Key='k', Body=b'x')").stderr())
+                .contains(
+                    "ServiceUnavailable",
+                    "1 available, but min-replicas is 2",
+                    "--min-replicas 1"));
   }
 
   @Test
