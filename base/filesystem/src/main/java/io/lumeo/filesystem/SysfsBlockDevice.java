@@ -93,6 +93,16 @@ public record SysfsBlockDevice(Path directory) {
     return isStalled;
   }
 
+  /// The number of reads, writes and discards that it has completed.
+  ///
+  /// @throws IOException if it is removed
+  public long completedRequests() throws IOException {
+    var stat = attribute("stat").split(" +", -1);
+    return Long.parseLong(stat[READS])
+        + Long.parseLong(stat[WRITES])
+        + Long.parseLong(stat[DISCARDS]);
+  }
+
   /// The file of a loop device.
   Optional<String> backingFile() throws IOException {
     return Files.exists(directory.resolve("loop"))

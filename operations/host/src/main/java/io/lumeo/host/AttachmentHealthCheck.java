@@ -59,11 +59,11 @@ public record AttachmentHealthCheck(AttachmentController attachments) {
     return problems;
   }
 
-  /// The devices of all layers of the attachments that depend on a server or a proxy.
+  /// The devices of all layers of the selected attachments that depend on a server or a proxy.
   ///
   /// @throws IOException if the kernel's state cannot be read
-  public static List<Path> servedDevices() throws IOException {
-    return layersOf(DEVICES.records(it -> !it.isOwnDevice()));
+  public static List<Path> servedDevices(Predicate<Attachment> selected) throws IOException {
+    return layersOf(DEVICES.records(it -> !it.isOwnDevice() && selected.test(it)));
   }
 
   /// The [#servedDevices] that a search for physical volumes must not read: all but the plain
@@ -114,12 +114,18 @@ public record AttachmentHealthCheck(AttachmentController attachments) {
       if (isVisible && DEVICES.hasLostProxy(attachment)) {
         return Optional.of(DeviceAttacher.PROXY_EXITED);
       }
+      var disk = SysfsBlockDevice.of(Path.of(status.device()));
+      long completed = disk.completedRequests();
       var reason =
           isVisible || !TrustedDirectory.callerIsRoot()
               ? attachment.source().probeServer()
               : Optional.<String>empty();
-      return reason.isEmpty()
-              && SysfsBlockDevice.of(Path.of(status.device())).isStalledFor(STALL_TIME)
+      if (reason.isPresent()
+          && disk.completedRequests() != completed
+          && !attachment.source().isServerGone()) {
+        reason = Optional.empty(); // its own connection works
+      }
+      return reason.isEmpty() && disk.isStalledFor(STALL_TIME)
           ? Optional.of(
               "%s has completed no request for %d s; its pool may be full, or its storage may not respond"
                   .formatted(status.device(), STALL_TIME.toSeconds()))

@@ -2,15 +2,16 @@ package io.lumeo.host;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.RetryWindow;
+import io.lumeo.common.supervisor.ComponentSupervisor;
 import io.lumeo.host.kernel.KernelDevices;
 import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.NbdControlRequest.Operation;
+import io.lumeo.problem.Problem;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +21,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The periodic checks of the [HostDaemon]. They work from the records and the kernel's state, so a
@@ -46,7 +48,7 @@ final class AttachmentSupervisor implements Closeable {
   /// The progress of one attachment's checks, by their names.
   private static final class CheckState {
     final Set<String> running = ConcurrentHashMap.newKeySet();
-    final Map<String, String> lastFailures = new ConcurrentHashMap<>();
+    final Map<String, Problem> faults = new ConcurrentHashMap<>();
 
     /// Whether its connection may be dead. The kernel cannot be asked, and reports that only once.
     final AtomicBoolean needsConnection = new AtomicBoolean(true);
@@ -59,8 +61,8 @@ final class AttachmentSupervisor implements Closeable {
   private final DeviceAttacher devices;
   private final AttachmentController controller;
   private final Executor executor;
-  private final Map<Attachment, CheckState> states = new HashMap<>();
-  private final Map<Attachment, CheckState> unreleasedStates = new HashMap<>();
+  private final Map<Attachment, CheckState> states = new ConcurrentHashMap<>();
+  private final Map<Attachment, CheckState> unreleasedStates = new ConcurrentHashMap<>();
   private KernelDevices.@Nullable LinkMonitor links;
 
   AttachmentSupervisor(DeviceAttacher devices, AttachmentController controller, Executor executor) {
@@ -116,6 +118,13 @@ final class AttachmentSupervisor implements Closeable {
                 : () -> devices.forgetUnreleased(attachment)));
     checkLinks(byBackend);
     return !states.isEmpty() || !unreleasedStates.isEmpty();
+  }
+
+  /// The checks that failed last time, for [ComponentSupervisor#watch]. Any thread may call it.
+  List<Problem> faults() {
+    return Stream.concat(states.values().stream(), unreleasedStates.values().stream())
+        .flatMap(state -> state.faults.values().stream())
+        .toList();
   }
 
   @Override
@@ -207,7 +216,7 @@ final class AttachmentSupervisor implements Closeable {
     }
   }
 
-  /// Starts a check if it is due and not running. A repeated failure is logged once.
+  /// Starts a check if it is due and not running.
   private void start(
       Attachment attachment, CheckState state, int periodTicks, String verb, Check check) {
     if (state.ticks % periodTicks != 0 || !state.running.add(verb)) {
@@ -216,16 +225,13 @@ final class AttachmentSupervisor implements Closeable {
     executor.execute(() -> {
       try {
         check.run();
-        state.lastFailures.remove(verb);
+        state.faults.remove(verb);
       } catch (IOException | RuntimeException e) {
-        if (!e.toString().equals(state.lastFailures.put(verb, e.toString()))) {
-          LOG.log(
-              Level.WARNING,
-              "cannot {0} the attachment of {1}: {2}",
-              verb,
-              attachment.displayName(),
-              e.getMessage());
-        }
+        state.faults.put(
+            verb,
+            ComponentSupervisor.fault(
+                "the task to %s the attachment of %s".formatted(verb, attachment.displayName()),
+                ComponentSupervisor.reasonOf(e)));
       } finally {
         state.running.remove(verb);
       }

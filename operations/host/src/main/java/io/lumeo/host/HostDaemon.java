@@ -2,6 +2,9 @@ package io.lumeo.host;
 
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.DeferredInterrupt;
+import io.lumeo.common.supervisor.ComponentSupervisor;
+import io.lumeo.common.supervisor.SupervisedComponent;
+import io.lumeo.problem.Problem;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,9 +14,7 @@ import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.Optional;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -39,6 +40,9 @@ public final class HostDaemon {
   static final Duration START_TIMEOUT = Duration.ofMinutes(1);
 
   static final Duration HEARTBEAT_TIMEOUT = Duration.ofSeconds(15);
+
+  private static final ComponentSupervisor.Timing TIMING =
+      new ComponentSupervisor.Timing(AttachmentSupervisor.INTERVAL, HEARTBEAT_TIMEOUT);
 
   /// The passing of time.
   @FunctionalInterface
@@ -117,8 +121,8 @@ public final class HostDaemon {
   private final AttachmentController controller;
   private final DaemonFiles files;
   private final StopCondition stop;
-  private final Map<String, String> lastFailures = new HashMap<>();
-  private @Nullable AttachmentHelperServer helperServer;
+  private volatile List<Problem> tickFaults = List.of();
+  private volatile @Nullable AttachmentHelperServer helperServer;
 
   HostDaemon(
       DeviceAttacher devices, AttachmentController controller, Path directory, StopCondition stop)
@@ -192,11 +196,16 @@ public final class HostDaemon {
     var threads =
         Executors.newCachedThreadPool(
             Thread.ofPlatform().daemon().name("attachment-check").factory());
-    try (var supervisor = new AttachmentSupervisor(devices, controller, threads);
-        Closeable _ = this::stopListening) {
+    var components = new ComponentSupervisor(TIMING);
+    var socket = components.supervise("socket " + files.socket(), () -> listen(administrators));
+    try (components;
+        Closeable _ = () -> stopListening(socket);
+        var supervisor = new AttachmentSupervisor(devices, controller, threads);
+        var _ = components.watch(supervisor::faults);
+        var _ = components.watch(() -> tickFaults)) {
+      socket.awaitFirstRun();
       int idleTicks = 0;
       do {
-        var _ = attempt("listen on " + files.socket(), () -> listen(administrators));
         idleTicks = tick(supervisor) ? 0 : idleTicks + 1;
       } while (!(isOnDemand && (idleTicks > IDLE_TICKS || LockFile.isHeld(files.helperLock())))
           && !stop.await(AttachmentSupervisor.INTERVAL));
@@ -211,7 +220,7 @@ public final class HostDaemon {
     }
   }
 
-  private boolean listen(Set<String> administrators) throws IOException {
+  private void listen(Set<String> administrators) throws IOException {
     if (helperServer == null) {
       helperServer =
           AttachmentHelperServer.start(
@@ -220,39 +229,34 @@ public final class HostDaemon {
               it -> !it.isUnreadable() && (it.isOwnDevice() || devices.isSupervisedHere(it)),
               administrators);
     }
-    return true;
   }
 
-  private void stopListening() throws IOException {
+  private void stopListening(SupervisedComponent socket) throws IOException {
+    socket.close();
+    try (var _ = DeferredInterrupt.begin()) {
+      socket.awaitTermination();
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
     try (var _ = helperServer) {
       helperServer = null;
     }
   }
 
+  /// Returns whether there may be work. It runs on the daemon's thread, because it decides when
+  /// that exits.
   private boolean tick(AttachmentSupervisor supervisor) {
-    return attempt(
-            "check the attachments",
-            () -> {
-              boolean hasWork = supervisor.tick();
-              Files.setLastModifiedTime(
-                  Files.writeString(files.heartbeat(), ""), FileTime.from(Instant.now()));
-              return hasWork;
-            })
-        .orElse(true);
-  }
-
-  /// Returns empty if a step fails. The next tick repeats it, and a repeated failure is logged
-  /// once.
-  private Optional<Boolean> attempt(String action, DeviceAttacher.Condition step) {
     try {
-      boolean result = step.holds();
-      lastFailures.remove(action);
-      return Optional.of(result);
+      boolean hasWork = supervisor.tick();
+      Files.setLastModifiedTime(
+          Files.writeString(files.heartbeat(), ""), FileTime.from(Instant.now()));
+      tickFaults = List.of();
+      return hasWork;
     } catch (IOException | RuntimeException e) {
-      if (!e.toString().equals(lastFailures.put(action, e.toString()))) {
-        LOG.log(System.Logger.Level.ERROR, "cannot {0}: {1}", action, e.toString());
-      }
-      return Optional.empty();
+      tickFaults =
+          List.of(
+              ComponentSupervisor.fault("attachment supervision", ComponentSupervisor.reasonOf(e)));
+      return true;
     }
   }
 

@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -256,17 +257,30 @@ public final class VolumeMounter {
           return !DEVICES.isDetached(attachment);
         };
     return reachesServer(status)
-        && new BoundedProbes(FORCE_TIMEOUT).ask(attachment, recovery).orElse(attachment.isRemote())
+        && new BoundedProbes(FORCE_TIMEOUT).ask(attachment, recovery).orElse(true)
         && !DEVICES.hasLostProxy(attachment)
         && !isStalled(status);
   }
 
-  /// The connection to a remote server may work although a new one fails.
+  /// The device's connection may work although a new one fails or is slow, so the device decides.
   private static boolean reachesServer(AttachmentStatus status) throws IOException {
-    var attachment = status.attachment();
-    return (!attachment.isUnreadable() && attachment.source().probeServer().isEmpty())
-        || (attachment.source().socket().isEmpty()
-            && DEVICES.kernel.completesRead(Path.of(status.device())));
+    var source = status.attachment().source();
+    if (!status.attachment().isUnreadable() && source.probeServer().isEmpty()) {
+      return true;
+    }
+    return source.socket().isEmpty()
+        ? DEVICES.kernel.completesRead(Path.of(status.device()))
+        : progressesLocally(status);
+  }
+
+  /// Whether a server on this host listens, and the device does not stall. An idle device needs a
+  /// read to show that.
+  private static boolean progressesLocally(AttachmentStatus status) throws IOException {
+    var source = status.attachment().source();
+    return source.socket().isPresent()
+        && !source.isServerGone()
+        && finishesUnless(
+            () -> DEVICES.kernel.completesRead(Path.of(status.device())), () -> isStalled(status));
   }
 
   private static boolean isStalled(AttachmentStatus status) throws IOException {
@@ -279,23 +293,35 @@ public final class VolumeMounter {
 
   /// Returns false if the device stalls first, as when the last writes find the pool full.
   private static boolean unmountUnlessStalled(AttachmentStatus status) throws IOException {
-    var unmounting =
-        new FutureTask<>(() -> {
-          unmount(status.attachment().id(), true);
-          return true;
-        });
-    Thread.ofPlatform().daemon().start(unmounting);
+    try {
+      return finishesUnless(
+          () -> {
+            unmount(status.attachment().id(), true);
+            return true;
+          },
+          () -> isStalled(status) || !reachesServer(status));
+    } catch (IOException e) {
+      if (DEVICES.isAborted(status.attachment())) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  /// Runs `work` on another thread, and returns false if it `hangs` before it ends.
+  private static boolean finishesUnless(Callable<Boolean> work, DeviceAttacher.Condition hangs)
+      throws IOException {
+    var task = new FutureTask<>(work);
+    Thread.ofPlatform().daemon().start(task);
     while (true) {
       try {
-        return unmounting.get(1, TimeUnit.SECONDS);
+        var _ = task.get(1, TimeUnit.SECONDS);
+        return true;
       } catch (TimeoutException _) {
-        if ((isStalled(status) || !reachesServer(status)) && !unmounting.isDone()) {
+        if (hangs.holds() && !task.isDone()) {
           return false;
         }
       } catch (ExecutionException e) {
-        if (DEVICES.isAborted(status.attachment())) {
-          return false;
-        }
         throw e.getCause() instanceof IOException failure ? failure : new IOException(e);
       } catch (InterruptedException _) {
         Thread.currentThread().interrupt();
@@ -328,6 +354,13 @@ public final class VolumeMounter {
     var attachment = status.attachment();
     DEVICES.tryToRecover(attachment);
     var problem = DEVICES.problem(attachment);
+    if (force
+        && problem.isPresent()
+        && !DEVICES.hasLostProxy(attachment)
+        && !DEVICES.isAborted(attachment)
+        && progressesLocally(status)) {
+      problem = Optional.empty(); // only a new connection has timed out
+    }
     boolean mayHaveWrites =
         !attachment.source().readOnly()
             && !status.is(FileSystemInfo.MountState.FAILED)

@@ -28,6 +28,8 @@ import java.net.SocketAddress;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.net.UnixDomainSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -57,6 +59,7 @@ public record VolumeSource(
     @Nullable RemoteVolume remote) {
 
   private static final BoundedProbes SERVER_PROBES = new BoundedProbes(Duration.ofSeconds(5));
+  private static final int GREETING_BYTES = 18;
   private static final String TLS_OBJECT = "tls";
   private static final Pattern UNIX = Pattern.compile("nbd\\+unix:///([^?]*)\\?socket=(.+)");
   private static final Pattern TCP = Pattern.compile("nbd://\\[?([^/\\]]+)]?:(\\d+)/(.*)");
@@ -285,13 +288,25 @@ public record VolumeSource(
       return serverProblem();
     }
     try {
-      var _ = control(Operation.IDENTIFY, null, null);
+      var _ = ServerCalls.withTimeout(this::readGreeting);
       return Optional.empty();
-    } catch (StorageException.Failed e) {
-      return serverProblem().or(() -> Optional.ofNullable(e.getMessage()));
     } catch (IOException _) {
-      return Optional.empty(); // a refusal is an answer
+      return serverProblem();
     }
+  }
+
+  /// Any request about a volume would wait for a snapshot that is being committed.
+  private int readGreeting() throws IOException {
+    try (var channel = SocketChannel.open(UnixDomainSocketAddress.of(socket().orElseThrow()))) {
+      return channel.read(ByteBuffer.allocate(GREETING_BYTES));
+    }
+  }
+
+  /// Whether it is certain that nobody listens on its Unix socket. A timeout does not show that.
+  boolean isServerGone() {
+    return socket()
+        .flatMap(socket -> SERVER_PROBES.ask(socket, () -> !UnixSockets.isListening(socket)))
+        .orElse(false);
   }
 
   /// Whether a failure to connect is that of the server, and not of the caller's permissions or

@@ -2,6 +2,7 @@ package io.lumeo.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.common.UnixSockets;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -90,6 +91,17 @@ class HostDaemonTest {
     daemon(_ -> false).runOnDemand();
 
     assertThat(host.proxies).isEmpty();
+  }
+
+  @Test
+  void socketIsRetriedUntilItsPathIsFree() throws Exception {
+    var socket = directory.resolve("own.sock");
+    var obstacle = Files.createDirectories(socket.resolve("occupied"));
+
+    daemon(_ -> !obstacle.toFile().delete() && UnixSockets.isListening(socket))
+        .runAsHelper(Set.of());
+
+    assertThat(UnixSockets.isListening(socket)).isFalse();
   }
 
   private HostDaemon daemon(HostDaemon.StopCondition stop) throws IOException {

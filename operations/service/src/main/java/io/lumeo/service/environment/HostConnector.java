@@ -71,7 +71,9 @@ public interface HostConnector {
         var attachments = AttachmentController.forThisProcess();
         var problems = new ArrayList<>(new AttachmentHealthCheck(attachments).problems(selected));
         if (!attachments.list(selected).isEmpty() && hasLocalLvm()) {
-          new LvmScanGuard(LocalCommandRunner.direct()).checkHostFilter().ifPresent(problems::add);
+          new LvmScanGuard(LocalCommandRunner.direct())
+              .checkHostFilter(selected)
+              .ifPresent(problems::add);
         }
         return problems;
       }

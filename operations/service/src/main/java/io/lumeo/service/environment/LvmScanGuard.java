@@ -5,6 +5,7 @@ import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.filesystem.SysfsBlockDevice;
+import io.lumeo.host.Attachment;
 import io.lumeo.host.AttachmentHealthCheck;
 import io.lumeo.lvm.LvmCommandBuilder;
 import io.lumeo.lvm.LvmDeviceFilters;
@@ -20,6 +21,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /// Keeps the LVM commands that Lumeo runs on this host off the devices of attached volumes. LVM
 /// reads every block device, and would hang on one that waits for its server or for space.
@@ -45,16 +47,16 @@ public record LvmScanGuard(CommandRunner commands) implements CommandRunner {
     // A guarded command is left out, because its filter may have changed when its result is wanted.
     return new LvmScanGuard(
         commands.prefetch(
-            namesOf(AttachmentHealthCheck::servedDevices).isEmpty()
+            namesOf(() -> AttachmentHealthCheck.servedDevices(_ -> true)).isEmpty()
                 ? batch
                 : batch.stream().filter(it -> !scans(it)).toList()));
   }
 
-  /// The problem that the host's own LVM commands have, if its filters accept an attached volume.
-  /// It is only a note if no logical volume is active.
-  Optional<Problem> checkHostFilter() throws IOException {
+  /// The problem that the host's own LVM commands have, if its filters accept a selected volume. It
+  /// is only a note if no logical volume is active.
+  Optional<Problem> checkHostFilter(Predicate<Attachment> selected) throws IOException {
     try {
-      var devices = namesOf(AttachmentHealthCheck::servedDevices);
+      var devices = namesOf(() -> AttachmentHealthCheck.servedDevices(selected));
       var filters = devices.isEmpty() ? null : LvmDeviceFilters.read(commands).orElse(null);
       var scanned =
           devices.stream()

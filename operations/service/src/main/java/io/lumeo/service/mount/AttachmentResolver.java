@@ -1,6 +1,7 @@
 package io.lumeo.service.mount;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.common.UnixSockets;
 import io.lumeo.host.Attachment;
 import io.lumeo.host.AttachmentStatus;
 import io.lumeo.host.Decryption;
@@ -13,6 +14,7 @@ import io.lumeo.host.VolumeSource;
 import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.client.PoolServerClient;
 import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.environment.PoolDirectoryLocator;
 import io.lumeo.service.local.LocalServiceContext;
@@ -24,6 +26,7 @@ import io.lumeo.storage.plan.IncompleteCopyValidator;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -32,6 +35,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Resolves the address of a command to a new or existing [Attachment].
 record AttachmentResolver(LocalServiceContext context) {
+  /// A starting server listens for NBD before its API is ready.
+  private static final Duration API_START_TIME = Duration.ofSeconds(15);
 
   /// A volume that can be attached.
   ///
@@ -140,8 +145,48 @@ record AttachmentResolver(LocalServiceContext context) {
                   + " VOLUME or VOLUME@SNAPSHOT without a pool")
               .formatted(name, gateway.directory()));
     }
-    var state = gateway.inspect(name);
-    var socket = gateway.socket().toString();
+    return identify(gateway, name, purpose, readOnly);
+  }
+
+  /// Resolves a volume over NBD alone, if its pool serves that but the API is unusable. Its tags
+  /// are then unknown, so the caller must not format it.
+  ///
+  /// @param timeout limits the wait for the API of a server that is starting
+  Optional<Target> resolveWithoutApi(StorageAddress address, boolean readOnly, Duration timeout)
+      throws StorageSystemException, IOException {
+    var pool = directory(address).filter(it -> GatewayDirectory.at(it).isEmpty()).orElse(null);
+    if (pool == null
+        || address.path().contains("/")
+        || !UnixSockets.isListening(pool.resolve(RunningServerInfo.SOCKET))) {
+      return Optional.empty();
+    }
+    try {
+      var _ =
+          StorageWaiter.await(
+              timeout.compareTo(API_START_TIME) < 0 ? timeout : API_START_TIME,
+              context::warn,
+              () ->
+                  PoolServerClient.find(pool)
+                      .orElseThrow(() ->
+                          new StorageException.Failed(
+                              "server.json is missing or names no running API"))
+                      .status());
+      return Optional.empty();
+    } catch (StorageSystemException | IOException e) {
+      context.warn(
+          "using only the NBD socket of %s, because its API is unusable: %s"
+              .formatted(pool, e.getMessage()));
+      return Optional.of(
+          identify(new GatewayDirectory(pool), address.path(), Attachment.Purpose.MOUNT, readOnly));
+    }
+  }
+
+  /// Asks the NBD server in a gateway's or pool's directory, after checking who runs it.
+  private static Target identify(
+      GatewayDirectory served, String name, Attachment.Purpose purpose, boolean readOnly)
+      throws IOException {
+    var state = served.inspect(name);
+    var socket = served.socket().toString();
     var uuid =
         NbdClient.control(
                 UnixDomainSocketAddress.of(socket),
@@ -150,12 +195,16 @@ record AttachmentResolver(LocalServiceContext context) {
                 null)
             .uuid();
     var source = VolumeSource.nbd(socket, uuid, readOnly || state.readOnly());
-    var directory = Optional.of(gateway.directory());
+    var directory = served.directory();
+    var id =
+        GatewayDirectory.at(directory).isPresent()
+            ? uuid
+            : DeviceAttacher.SYSTEM.idOf(uuid, directory);
     return new Target(
-        Attachment.of(uuid, name, null, directory, purpose, source),
-        new StorageAddress(absoluteSystem(gateway.directory()), name),
+        Attachment.of(id, name, null, Optional.of(directory), purpose, source),
+        new StorageAddress(absoluteSystem(directory), name),
         null,
-        directory,
+        Optional.of(directory),
         state.written());
   }
 

@@ -137,13 +137,7 @@ public record MountService(
         StorageWaiter.await(
             options.timeout(),
             context::warn,
-            () -> {
-              if (options.timeout().isPositive() && !RemoteVolume.isAddress(address.path())) {
-                new AttachmentResolver(context).requirePoolServer(address);
-              }
-              return resolve(address, Attachment.Purpose.MOUNT, options.readOnly())
-                  .withKey(options.keyFile());
-            });
+            () -> resolveForMount(address, options).withKey(options.keyFile()));
     try {
       return mountResolved(target, options);
     } catch (StorageException.Busy | StorageException.AlreadyExists e) {
@@ -152,6 +146,22 @@ public record MountService(
       }
       return mount(address, options);
     }
+  }
+
+  /// A mount that waits, as at boot, and creates nothing does not depend on its pool's API.
+  private Target resolveForMount(StorageAddress address, MountOptions options)
+      throws StorageSystemException, IOException {
+    if (options.timeout().isPositive() && !RemoteVolume.isAddress(address.path())) {
+      var resolver = new AttachmentResolver(context);
+      if (options.fileSystem() == null && !options.persistent()) {
+        var target = resolver.resolveWithoutApi(address, options.readOnly(), options.timeout());
+        if (target.isPresent()) {
+          return target.get();
+        }
+      }
+      resolver.requirePoolServer(address);
+    }
+    return resolve(address, Attachment.Purpose.MOUNT, options.readOnly());
   }
 
   /// Whether the volume of a copy of its pool has been attached meanwhile, as at boot.
@@ -397,7 +407,7 @@ public record MountService(
       throws StorageSystemException, IOException {
     var owner = foreignOwner(target);
     if (owner.isPresent()) {
-      confirmForeign(target.directory().orElseThrow(), target.attachment(), owner.get());
+      confirmForeign(target, owner.get());
     }
     VolumeMounter.requireRoot();
     if (!isAttached
@@ -424,8 +434,9 @@ public record MountService(
   }
 
   /// The kernel trusts file system metadata, which the pool's owner controls.
-  private void confirmForeign(Path directory, Attachment attachment, String owner)
-      throws IOException {
+  private void confirmForeign(Target target, String owner) throws IOException {
+    var directory = target.directory().orElseThrow();
+    var attachment = target.attachment();
     var warning =
         ("the pool in %s belongs to user %s, who could feed malicious data to the kernel"
                 + " while '%s' is mounted")
@@ -434,6 +445,9 @@ public record MountService(
       context.warn(warning);
     }
     context.confirm(warning);
+    if (target.volume() == null) {
+      return; // resolving it over NBD has checked who serves the socket
+    }
     var server = PoolServerClient.find(directory);
     if (server.isPresent() && GatewayDirectory.at(directory).isEmpty()) {
       server.get().open(attachment.volumeUuid()).close(); // fails if another user serves the socket

@@ -13,7 +13,9 @@ import io.lumeo.testing.rig.Launcher;
 import io.lumeo.testing.rig.PrivateMountNamespace;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
+import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -225,6 +227,45 @@ class MountedVolumeFaultsIT {
       assertThat(lumeo("volume umount v --force --yes")).contains("all its I/O fails");
       container.await(() -> container.output().contains("freed"));
     }
+  }
+
+  /// New connections get no answer, while that of the device works.
+  @Test
+  void forceKeepsTheDataOfAWorkingVolumeWhoseServerIsSlowToAnswer() throws IOException {
+    sh("echo kept >mnt/f; mv pool/nbd.sock pool/away");
+    try (var silent = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
+        var _ = Files.newInputStream(scratch.resolve("mnt/f"))) {
+      silent.bind(UnixDomainSocketAddress.of(scratch.resolve("pool/nbd.sock")));
+      assertThat(expectExit(7, "volume umount v --force --yes")).doesNotContain("disconnected");
+    } finally {
+      sh("mv pool/away pool/nbd.sock");
+    }
+    lumeo("volume umount v");
+    lumeo("volume mount v ./mnt");
+    sh("grep -x kept mnt/f");
+  }
+
+  @Test
+  void mountAtBootNeedsOnlyTheNbdSocket() {
+    sh("echo kept >mnt/f");
+    lumeo("snapshot create v s");
+    lumeo("volume umount v");
+    sh("umask 077; head -c 32 /dev/urandom | base64 -w0 >key");
+    lumeo("volume create secret 64M --encrypt --key-file ./key");
+    lumeo("volume mount secret ./old --fs ext4");
+    lumeo("volume umount secret");
+
+    for (var damage : List.of("echo bad >pool/token", "rm pool/server.json")) {
+      sh(damage);
+      for (var name : List.of("v", "v@s")) {
+        assertThat(lumeo("volume mount %s ./mnt --wait 1s".formatted(name)))
+            .contains("only the NBD socket");
+        sh("grep -x kept mnt/f");
+        lumeo("volume umount " + name);
+      }
+    }
+    assertThat(expectExit(2, "volume mount secret ./old --wait 1s")).contains("is encrypted");
+    sh("mount.lumeo $PWD/pool:secret old -o wait=1,key-file=$PWD/key; test -d old/lost+found");
   }
 
   /// The rollback cannot see the attachment, as on another host.
