@@ -174,6 +174,8 @@ class PoolConfirmationTest {
     asking.add("volume mount"); // not destructive; prompts only for another user's pool
     asking.add("snapshot mount");
     asking.add("volume attach");
+    // Only with --force; see MountedVolumeFaultsIT.
+    asking.addAll(Set.of("volume umount", "volume detach", "snapshot umount"));
     asking.add("pool move"); // only from a read-only disk; see FailingDiskIT
     assertThat(commands.ofPools("--yes", "--dir")).isEqualTo(asking);
     assertThat(commands.ofPools("--dry-run", "--dir")).isEqualTo(DRY.keySet());

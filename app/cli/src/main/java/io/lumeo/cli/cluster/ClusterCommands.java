@@ -73,6 +73,7 @@ public final class ClusterCommands {
     var status = cluster(options).status();
     var printer = printer(options);
     printer.document(status, () -> ClusterStatusFormatter.status(status, printer));
+    ClusterService.gatewayFaults(status).forEach(session.console()::warn);
   }
 
   @Command(name = "nodes", description = "List the masters, datanodes and gateways.")

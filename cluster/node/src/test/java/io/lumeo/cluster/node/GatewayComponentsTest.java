@@ -9,6 +9,7 @@ import io.lumeo.common.UnixSockets;
 import io.lumeo.testing.RecordCopy;
 import io.lumeo.testing.Slow;
 import java.io.IOException;
+import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -78,8 +79,9 @@ class GatewayComponentsTest {
       await().until(() -> failed().isEmpty());
       assertThat(List.of(NBD_PORT, S3_PORT)).noneMatch(port -> PortChecker.isFree(address, port));
     }
-    assertThat(List.of(gateway.port(), S3_PORT))
-        .allMatch(port -> PortChecker.isFree(address, port));
+    await()
+        .until(() ->
+            PortChecker.isFree(address, gateway.port()) && PortChecker.isFree(address, S3_PORT));
   }
 
   private List<String> failed() {
@@ -93,7 +95,12 @@ class GatewayComponentsTest {
     return ClusterNode.start(gateway, _ -> {});
   }
 
-  private ServerSocket occupy(int port) throws IOException {
-    return new ServerSocket(port, 50, InetAddress.getByName(address));
+  /// A closed listener may keep its port for a moment, as when another test is starting a process.
+  private ServerSocket occupy(int port) {
+    return await()
+        .ignoreException(BindException.class)
+        .until(
+            () -> new ServerSocket(port, 50, InetAddress.getByName(address)),
+            ServerSocket::isBound);
   }
 }

@@ -163,7 +163,9 @@ final class ClusterStorageSystem implements StorageSystem {
                         scan.volumes().values(), directoryRules(scan.status()))
                         .stream(),
                     Stream.concat(
-                        GatewayComponentCheck.problems(scan.status()).stream(),
+                        GatewayComponentCheck.problems(
+                            scan.status().uuid(), NodeView.all(scan.status()))
+                            .stream(),
                         scan.status().gateways().stream()
                             .flatMap(gateway ->
                                 certificateProblem(gateway, scan.inventory().takenAt()).stream())))

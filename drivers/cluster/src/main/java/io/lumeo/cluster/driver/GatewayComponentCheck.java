@@ -2,7 +2,6 @@ package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.network.NodeConnectivityProbe;
 import io.lumeo.cluster.protocol.PeerIdentity;
-import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.common.supervisor.ComponentSupervisor;
 import io.lumeo.problem.Problem;
 import java.time.Duration;
@@ -13,20 +12,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 
 /// Asks the running gateways for their failed components, which the masters do not know.
-final class GatewayComponentCheck {
+public final class GatewayComponentCheck {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
   private static final int PARALLELISM = 64;
 
   private GatewayComponentCheck() {}
 
   /// Returns one problem for each gateway that has any.
-  static List<Problem> problems(ClusterStatus status) {
-    var probe = new NodeConnectivityProbe(status.uuid(), InstantSource.system(), TIMEOUT);
+  public static List<Problem> problems(String clusterUuid, List<NodeView> nodes) {
+    var probe = new NodeConnectivityProbe(clusterUuid, InstantSource.system(), TIMEOUT);
     try (var threads =
         Executors.newFixedThreadPool(
             PARALLELISM, Thread.ofPlatform().daemon().name("gateway-probe").factory())) {
       var answers =
-          NodeView.all(status).stream()
+          nodes.stream()
               .filter(node ->
                   node.role() == PeerIdentity.Role.GATEWAY && node.state() == NodeView.State.UP)
               .map(node -> CompletableFuture.supplyAsync(() -> ask(probe, node), threads))

@@ -98,6 +98,8 @@ public final class StorageMetrics {
     var labels = new TreeMap<>(flag.only());
     if (rule.isChecked()) {
       labels.putAll(Map.of("host", inventory.system(), "object", problem.subject()));
+    } else if (problem.code() == ProblemCode.COMPONENT_FAILED) {
+      labels.put("component", problem.subject() + " of " + inventory.system());
     } else {
       inventory.pool(problem.subjectId()).ifPresent(pool -> labels.putAll(labels(inventory, pool)));
       inventory

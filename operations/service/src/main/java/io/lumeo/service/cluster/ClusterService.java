@@ -4,6 +4,7 @@ import io.lumeo.cluster.driver.AddedDisksView;
 import io.lumeo.cluster.driver.ClusterAdmin;
 import io.lumeo.cluster.driver.ClusterView;
 import io.lumeo.cluster.driver.ExtentView;
+import io.lumeo.cluster.driver.GatewayComponentCheck;
 import io.lumeo.cluster.driver.NodeView;
 import io.lumeo.cluster.driver.RollingUpgrade;
 import io.lumeo.cluster.driver.ScrubView;
@@ -59,6 +60,14 @@ public record ClusterService(SelectedCluster cluster) {
     return cluster
         .administration()
         .status(cluster.target().isPresent() ? cluster.commandOptions() : List.of());
+  }
+
+  /// Asks the running gateways for their failed components, and returns one line for each that has
+  /// any.
+  public static List<String> gatewayFaults(ClusterView status) {
+    return GatewayComponentCheck.problems(status.uuid(), status.nodes()).stream()
+        .map(fault -> "%s is retrying its %s".formatted(fault.subject(), fault.detail()))
+        .toList();
   }
 
   /// Recomputes space usage.
