@@ -7,12 +7,14 @@ import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.AlertState;
 import io.lumeo.alerts.EvaluatorHarness;
 import io.lumeo.alerts.InventoryFixtures;
+import io.lumeo.common.supervisor.ComponentSupervisor;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.PoolTraits;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.testing.RecordCopy;
@@ -41,6 +43,20 @@ class StorageMetricsTest {
           .as(harness.metric())
           .containsExactlyInAnyOrderElementsOf(harness.labels().keySet());
     }
+  }
+
+  @Test
+  void eachFailingGatewayHasASeriesOfItsOwn() {
+    var faults =
+        List.of(
+            ComponentSupervisor.fault("gateway-1", "S3 port"),
+            ComponentSupervisor.fault("gateway-2", "S3 port"));
+
+    assertThat(
+            StorageMetrics.ofChecks(
+                new HealthCheckResult(InventoryFixtures.db1(), faults, List.of())))
+        .extracting(sample -> sample.labels().get("component"))
+        .containsExactly("gateway-1 of db1", "gateway-2 of db1");
   }
 
   @Test
