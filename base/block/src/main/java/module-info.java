@@ -10,6 +10,7 @@ module io.lumeo.block {
   exports io.lumeo.block;
   exports io.lumeo.block.holder;
   exports io.lumeo.block.linux to
+      io.lumeo.agent,
       io.lumeo.cluster.erasure,
       io.lumeo.fuse,
       io.lumeo.host,

@@ -3,8 +3,6 @@ package io.lumeo.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.testing.TestTimeouts;
-import java.io.BufferedReader;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -68,19 +66,14 @@ class AgentIT {
   /// Emulates the systemd notification socket, printing the sender and content of each message.
   private static final String LISTENER =
       """
-      import os, socket, struct, sys
+      import socket, struct, sys
       s = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
       s.setsockopt(socket.SOL_SOCKET, socket.SO_PASSCRED, 1)
       s.bind(sys.argv[1])
       print("listening", flush=True)
       while True:
           data, extra, _, _ = s.recvmsg(4096, 4096)
-          pid = 0
-          for _, kind, content in extra:
-              if kind == socket.SCM_RIGHTS:
-                  os.close(struct.unpack("i", content[:4])[0])
-              else:
-                  pid = struct.unpack("iII", content)[0]
+          pid = struct.unpack("iII", extra[0][2])[0]
           print(pid, data.decode().replace("\\n", " "), flush=True)
       """;
 
@@ -97,29 +90,19 @@ class AgentIT {
       try (var agent =
           LumeoProcess.agent(write("15s"), directory.resolve("agent.log"), variables)) {
         var from = agent.pid() + " ";
-        assertThat(next(heard)).isEqualTo(from + "READY=1 STATUS=managing 0 systems");
-        assertThat(next(heard)).isEqualTo(from + "WATCHDOG=1");
-        assertThat(next(heard)).as("again in time").isEqualTo(from + "WATCHDOG=1");
+        assertThat(heard.readLine()).isEqualTo(from + "READY=1 STATUS=managing 0 systems");
+        assertThat(heard.readLine()).isEqualTo(from + "WATCHDOG=1");
+        assertThat(heard.readLine()).as("again in time").isEqualTo(from + "WATCHDOG=1");
         assertThat(agent.signal("TERM")).as(agent.log()).isZero();
-        var last = next(heard);
+        var last = heard.readLine();
         while (last.equals(from + "WATCHDOG=1")) {
-          last = next(heard);
+          last = heard.readLine();
         }
         assertThat(last).isEqualTo(from + "STOPPING=1");
       }
     } finally {
       listener.destroy();
     }
-  }
-
-  /// Returns the next message. `systemd-notify` follows each message with a barrier to confirm
-  /// receipt.
-  private static String next(BufferedReader heard) throws IOException {
-    var line = heard.readLine();
-    while (line.endsWith("BARRIER=1")) {
-      line = heard.readLine();
-    }
-    return line;
   }
 
   private void awaitRecord(String text, LumeoProcess agent) throws Exception {

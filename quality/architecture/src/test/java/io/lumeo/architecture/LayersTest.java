@@ -40,6 +40,7 @@ class LayersTest {
           "agent",
           "agent.runs",
           "agent.monitoring",
+          "block.linux",
           "storage",
           "commands",
           "filesystem",

@@ -1,115 +1,96 @@
 package io.lumeo.agent.process;
 
-import io.lumeo.commands.CommandRunner;
-import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.HostCommandException;
-import io.lumeo.commands.LocalCommandRunner;
+import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/// Client of systemd's notification protocol (sd_notify); does nothing without systemd.
+/// Client of systemd's notification protocol, sd_notify(3); does nothing without systemd.
 ///
 /// systemd starts dependent units once a service is ready, and restarts it after `WatchdogSec=` of
-/// silence. Uses `systemd-notify`, since the JDK has no Unix datagram sockets and this module makes
-/// no native calls.
+/// silence. A notification that fails is logged, and does not stop the service. Thread-safe.
 public final class SystemdNotifier {
   private static final System.Logger LOG = System.getLogger(SystemdNotifier.class.getName());
-  private static final Duration DEADLINE = Duration.ofSeconds(20);
 
-  private final CommandRunner commands;
-  private final Optional<String> socket;
+  private static final SystemdNotifier OF_PROCESS =
+      new SystemdNotifier(
+          name -> Optional.ofNullable(System.getenv(name)), UnixDatagramSender::new);
+
+  private final Optional<Transport> transport;
   private final Optional<Duration> watchdogTimeout;
+  private volatile boolean isFailing;
 
-  private SystemdNotifier(
-      CommandRunner commands, Optional<String> socket, Optional<Duration> watchdogTimeout) {
-    this.commands = commands;
-    this.socket = socket;
-    this.watchdogTimeout = watchdogTimeout;
+  /// The way to systemd's socket.
+  interface Transport {
+    void send(String message) throws IOException;
   }
 
-  /// The supervisor of this process, if it has one.
-  public static SystemdNotifier ofProcess() {
-    return of(name -> Optional.ofNullable(System.getenv(name)), LocalCommandRunner.direct());
-  }
-
-  /// The supervisor named in the environment, per sd_notify(3) and sd_watchdog_enabled(3).
-  ///
-  /// @param commands run programs on this host, as children of this process
-  public static SystemdNotifier of(
-      Function<String, Optional<String>> environment, CommandRunner commands) {
+  /// @param environment the variables of sd_notify(3) and sd_watchdog_enabled(3)
+  /// @param transports returns the transport to a socket
+  SystemdNotifier(
+      Function<String, Optional<String>> environment, Function<String, Transport> transports) {
     var self = Long.toString(ProcessHandle.current().pid());
     var isMeant = environment.apply("WATCHDOG_PID").map(self::equals).orElse(true);
-    return new SystemdNotifier(
-        commands,
-        environment.apply("NOTIFY_SOCKET"),
+    this.transport = environment.apply("NOTIFY_SOCKET").map(transports);
+    this.watchdogTimeout =
         environment
             .apply("WATCHDOG_USEC")
             .filter(span -> isMeant && span.matches("[1-9][0-9]{0,15}"))
-            .map(span -> Duration.ofNanos(Long.parseLong(span) * 1000)));
+            .map(span -> Duration.ofNanos(Long.parseLong(span) * 1000));
+  }
+
+  /// Returns the notifier of this process.
+  public static SystemdNotifier ofProcess() {
+    return OF_PROCESS;
   }
 
   /// Reports that the service has started.
   ///
-  /// @throws InterruptedException if the thread is interrupted
-  public void ready(String status) throws InterruptedException {
-    send("--ready", "--status=" + status);
+  /// @param status one line, which `systemctl status` shows
+  /// @return false if it could not be sent
+  public boolean ready(String status) {
+    return send("READY=1\nSTATUS=" + status);
   }
 
-  /// Sets the line that `systemctl status` shows.
-  void status(String status) throws InterruptedException {
-    send("--status=" + status);
+  /// Replaces the line that `systemctl status` shows; false if it could not be sent.
+  boolean status(String status) {
+    return send("STATUS=" + status);
   }
 
-  /// Feeds the watchdog; repeat within [#within].
-  ///
-  /// @throws InterruptedException if the thread is interrupted
-  public void alive() throws InterruptedException {
-    if (watchdogTimeout.isPresent()) {
-      send("WATCHDOG=1");
-    }
+  /// Feeds the watchdog; false if it could not be sent. Repeat it [#within] its timeout.
+  boolean alive() {
+    return watchdogTimeout.isEmpty() || send("WATCHDOG=1");
   }
 
   /// Reports that the service is shutting down.
-  ///
-  /// @throws InterruptedException if the thread is interrupted
-  public void stopping() throws InterruptedException {
+  void stopping() {
     send("STOPPING=1");
   }
 
   /// The shorter of `longest` and half the watchdog timeout.
-  public Duration within(Duration longest) {
+  Duration within(Duration longest) {
     return watchdogTimeout
         .map(whole -> whole.dividedBy(2))
         .filter(half -> half.compareTo(longest) < 0)
         .orElse(longest);
   }
 
-  private void send(String... arguments) throws InterruptedException {
-    if (socket.isEmpty()) {
-      return;
-    }
-    var line = new ArrayList<>(List.of("systemd-notify"));
-    line.addAll(List.of(arguments));
-    var command = HostCommand.of(line).withTimeout(DEADLINE).with("NOTIFY_SOCKET", socket.get());
+  private boolean send(String message) {
     try {
-      var result = commands.run(command);
-      if (!result.succeeded()) {
-        warn(command, result.errorLine());
+      if (transport.isPresent()) {
+        transport.get().send(message);
       }
-    } catch (HostCommandException failure) {
-      warn(command, String.valueOf(failure.getMessage()));
+      isFailing = false;
+      return true;
+    } catch (IOException e) {
+      if (!isFailing) {
+        LOG.log(
+            System.Logger.Level.WARNING,
+            "cannot notify systemd, which may restart this service: {0}",
+            e.getMessage());
+      }
+      isFailing = true;
+      return false;
     }
-  }
-
-  /// A failed notification must not stop the service.
-  private static void warn(HostCommand command, String reason) {
-    LOG.log(
-        System.Logger.Level.WARNING,
-        () ->
-            "cannot notify systemd, which may restart this service: %s: %s"
-                .formatted(command, reason));
   }
 }

@@ -66,21 +66,29 @@ public final class SystemdStatusReporter implements AutoCloseable {
     }
   }
 
-  private void report() throws InterruptedException {
+  /// A message that fails is repeated by the next call.
+  private void report() {
     try {
-      var status = status();
-      if (shown == null) {
-        systemd.ready(status);
-      } else if (!status.equals(shown)) {
-        systemd.status(status);
-      }
-      shown = status;
-      if (System.nanoTime() - feedAtNanos >= 0) {
-        systemd.alive();
-        feedAtNanos = System.nanoTime() + systemd.within(Duration.ofMinutes(1)).toNanos();
+      try {
+        showStatus();
+      } finally {
+        feedWatchdog();
       }
     } catch (RuntimeException | OutOfMemoryError e) {
       LOG.log(System.Logger.Level.WARNING, "cannot notify systemd", e);
+    }
+  }
+
+  private void showStatus() {
+    var status = status();
+    if (!status.equals(shown) && (shown == null ? systemd.ready(status) : systemd.status(status))) {
+      shown = status;
+    }
+  }
+
+  private void feedWatchdog() {
+    if (System.nanoTime() - feedAtNanos >= 0 && systemd.alive()) {
+      feedAtNanos = System.nanoTime() + systemd.within(Duration.ofMinutes(1)).toNanos();
     }
   }
 

@@ -50,9 +50,7 @@ public record DaemonRunnerService(LocalServiceContext context) {
   }
 
   /// Tells systemd, if it has started this process, that dependent units may start.
-  ///
-  /// @throws InterruptedException if the thread is interrupted
-  public static void reportListening(Path socket) throws InterruptedException {
+  public static void reportListening(Path socket) {
     SystemdNotifier.ofProcess().ready("listening on " + socket);
   }
 }
