@@ -159,6 +159,19 @@ class ScriptsIT {
   }
 
   @Test
+  void aServerStartsAlthoughItsAotCacheCannotBeCreated() throws IOException {
+    var jdk = jdk("root/opt/jdk-25", "25.0.1+8");
+    var launcher = installed();
+    Files.delete(scratch.resolve("lumeo/lumeo-25.0.1+8.aot"));
+    program(programs.resolve("mktemp"), "echo 'No space left on device' >&2; exit 1");
+
+    var outcome = run(launcher, root(), "up").expectSuccess();
+
+    assertThat(outcome.stdout()).isEqualTo(jdk + "\n");
+    assertThat(outcome.stderr()).contains("cannot create the AOT cache");
+  }
+
+  @Test
   void missingMavenPrintsInstallHint() throws IOException {
     jdk("root/opt/jdk-25", "25.0.1+8");
     var checkout = installed().getParent().getParent();

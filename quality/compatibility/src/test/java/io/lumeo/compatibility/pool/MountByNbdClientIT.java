@@ -129,6 +129,7 @@ class MountByNbdClientIT {
             cd /run; export PATH=/run:$PATH; set -x
             mount --bind /run/lvm-system /etc/lvm
             sed -i /filter/d /etc/lvm/lvm.conf
+            [ "$(cat /proc/$(cat up.pid)/oom_score_adj)" = -900 ]
             vgcreate vg /dev/ubd?
             head -c 1M /dev/zero >'/mnt/vol0/my swap'; mkswap '/mnt/vol0/my swap'; swapon '/mnt/vol0/my swap'
             %s
