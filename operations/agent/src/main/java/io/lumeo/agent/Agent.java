@@ -30,6 +30,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -77,6 +78,7 @@ public final class Agent implements AutoCloseable {
   private static final Duration LONG_HEARTBEAT_TIMEOUT = Duration.ofDays(1);
 
   private static final Duration HOUSEKEEPING_INTERVAL = Duration.ofHours(6);
+  private static final Duration AUDIT_RETRY_INTERVAL = Duration.ofSeconds(30);
 
   private final Dependencies dependencies;
   private final ConfigurationLoader source;
@@ -93,6 +95,10 @@ public final class Agent implements AutoCloseable {
   private final LoopGroup jobs = new LoopGroup();
   private final AtomicBoolean stopping = new AtomicBoolean();
   private final Queue<ReloadRequest> reloadRequests = new ConcurrentLinkedQueue<>();
+
+  /// The descriptions of applied reloads that the audit log has refused. Only the thread that runs
+  /// uses it.
+  private final Queue<String> unauditedReloads = new ArrayDeque<>();
 
   /// Changed by the thread that runs; others may look one up.
   private final Map<String, LoopGroup> groups = Collections.synchronizedMap(new LinkedHashMap<>());
@@ -289,7 +295,8 @@ public final class Agent implements AutoCloseable {
       onStart.run();
       while (!stopping.get()) {
         housekeep();
-        wakeup.await(HOUSEKEEPING_INTERVAL);
+        wakeup.await(unauditedReloads.isEmpty() ? HOUSEKEEPING_INTERVAL : AUDIT_RETRY_INTERVAL);
+        auditEarlierReloads();
         if (reloading.getAndSet(false) && !stopping.get()) {
           reloadNow("agent", "reload requested", supervisor);
         }
@@ -639,12 +646,28 @@ public final class Agent implements AutoCloseable {
     return change;
   }
 
-  /// A full disk must neither block a new configuration nor end the agent.
+  /// A full disk must neither block a new configuration, which may be what frees it, nor end the
+  /// agent. The configuration's history has the version meanwhile.
   private void recordReload(AuditResult result, String reason) {
     try {
       recordEvent("config.reload", result, reason);
     } catch (IOException notRecorded) {
       LOG.log(System.Logger.Level.WARNING, "reload requested: " + reason, notRecorded);
+      if (result == AuditResult.DONE) {
+        unauditedReloads.add("%s (at %s)".formatted(reason, dependencies.time().instant()));
+      }
+    }
+  }
+
+  private void auditEarlierReloads() {
+    try {
+      while (!unauditedReloads.isEmpty()) {
+        recordEvent("config.reload", AuditResult.DONE, unauditedReloads.element());
+        unauditedReloads.remove();
+      }
+    } catch (IOException e) {
+      LOG.log(
+          System.Logger.Level.DEBUG, "a reload is still not audited", e); // warned at the reload
     }
   }
 

@@ -546,6 +546,9 @@ class AgentTest {
     write("three", "");
     agent.reload();
     await().until(() -> watching.hasSeen("three"));
+    assertThat(records("config.reload"))
+        .as("the reload on the full disk is audited later")
+        .anyMatch(one -> one.entry().reason().startsWith("version 2 (at "));
   }
 
   @Test
