@@ -296,8 +296,7 @@ class PackagesIT {
         """);
     var more = tree.resolve("etc/systemd/system/lumeo-server.service.d");
     Files.writeString(
-        Files.createDirectories(more).resolve("pool.conf"),
-        "[Service]\nReadWritePaths=/srv/pool\nRestartSec=0\n");
+        Files.createDirectories(more).resolve("pool.conf"), "[Service]\nRestartSec=0\n");
   }
 
   private static String mainProcess(BootedDebian debian) {

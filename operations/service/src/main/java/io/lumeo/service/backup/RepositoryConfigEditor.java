@@ -124,8 +124,7 @@ record RepositoryConfigEditor(ServiceContext context) {
       }
       warnings.accept(
           result.exitCode() == 0
-              ? "%s now belongs to user %s; outside /mnt, /media, /srv and /backup, the packaged server also needs it in ReadWritePaths="
-                  .formatted(address, user.getName())
+              ? "%s now belongs to user %s".formatted(address, user.getName())
               : "user %s makes the scheduled backups, and must be able to write to %s: %s"
                   .formatted(user.getName(), address, result.reason()));
     }
