@@ -2,17 +2,20 @@ package io.lumeo.server;
 
 import io.lumeo.agent.AgentStartupException;
 import io.lumeo.agent.monitoring.StatelessAlertSender;
+import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.supervisor.ComponentSupervisor;
 import io.lumeo.common.supervisor.SupervisedComponent;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.configuration.SecretReader;
+import io.lumeo.configuration.settings.ServerSettings;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.config.LastValidConfiguration;
 import io.lumeo.service.config.PoolConfigFiles;
 import io.lumeo.service.environment.ProcessEnvironment;
+import io.lumeo.thin.volume.PoolFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -53,12 +56,29 @@ final class ConfigurationMonitor implements ServerAgentRuntime.Factory {
     this.supervisor = supervisor;
   }
 
-  /// The configuration in the files, or else the last valid one.
+  /// Returns the configuration that says which pool to serve, and where to listen: the one in the
+  /// files, or else what remains of it.
   ///
-  /// @throws IOException that says why the files are unusable, if there is neither
-  Configuration read() throws IOException {
-    var fallback = fallback();
-    return fallback.isPresent() ? fallback.get() : readFiles();
+  /// @throws IOException that says why the files are unusable, if nothing remains
+  /// @throws StorageException.NotFound if the pool that was served with it has vanished
+  Configuration readServerSettings() throws IOException {
+    var remains = supervise().fault().flatMap(_ -> lastValid().findServerSettings());
+    var configuration = remains.isPresent() ? remains.get() : readFiles();
+    var directory = configuration.server().pool().map(ServerSettings.ServedPool::directory);
+    if (directory.isPresent()
+        && PoolBootstrapper.hasNoFiles(PoolFiles.in(directory.get()))
+        && lastValid().hasServed(directory.get())) {
+      throw new StorageException.NotFound(
+          ("the pool in %s has vanished; mount its disk, or if the pool is gone permanently, create"
+                  + " an empty one with 'lumeo pool create --dir %1$s' as user %s")
+              .formatted(directory.get(), System.getProperty("user.name")));
+    }
+    return configuration;
+  }
+
+  /// Begins to keep the copy of the files. The cache may hang, so volumes must be served first.
+  void keepCopy() {
+    supervisor.supervise("configuration copy", this::saveCopy).awaitFirstRun();
   }
 
   @Override
@@ -119,7 +139,6 @@ final class ConfigurationMonitor implements ServerAgentRuntime.Factory {
       component = supervisor.supervise("configuration", this::check);
       files = component;
       component.awaitFirstRun();
-      supervisor.supervise("configuration copy", this::saveCopy);
       var sender =
           new StatelessAlertSender(new SecretReader(environment.environment()), environment.time());
       supervisor.supervise(
@@ -164,10 +183,13 @@ final class ConfigurationMonitor implements ServerAgentRuntime.Factory {
   }
 
   private void saveCopy() throws IOException {
+    SupervisedComponent.using(isInPool ? "the pool's state directory" : "the cache directory");
     var sources = validSources;
     if (!sources.isEmpty()) {
-      SupervisedComponent.using(isInPool ? "the pool's state directory" : "the cache directory");
       lastValid().save(sources);
+    }
+    if (!isInPool && pool.isPresent()) {
+      lastValid().recordPool(pool.get().directory());
     }
   }
 

@@ -30,9 +30,9 @@ public record NbdListeners(
       case NONE -> new NbdListeners(null, null);
       case UNIX -> new NbdListeners(socket, null);
       default ->
-          new NbdListeners(
+          of(
               socket,
-              ServerOptions.address(text, ServerOptions.NBD_ADDRESS + ", 10809, unix or none"));
+              ServerOptions.parse(text, ServerOptions.NBD_ADDRESS + ", 10809, unix or none"));
     };
   }
 
@@ -44,8 +44,8 @@ public record NbdListeners(
         : new NbdListeners(socket, address, NbdServerNames.including(address, given));
   }
 
-  /// Returns the listeners of a configuration. A host name is resolved only when its listener
-  /// opens, so that the Unix socket does not wait for DNS.
+  /// Returns the socket and a TCP listener. A host name is resolved only when its listener opens,
+  /// so that the Unix socket does not wait for DNS.
   static NbdListeners of(Path socket, ListenAddress tcp) throws StorageException {
     boolean isLiteral = tcp.host().matches("[0-9.]+|.*:.*");
     return new NbdListeners(

@@ -26,7 +26,7 @@ final class PoolBootstrapper {
 
   /// Whether the pool is missing or only partly created.
   boolean isNeeded() throws IOException {
-    return hasMarker() || hasNoFiles();
+    return hasMarker() || hasNoFiles(files);
   }
 
   private boolean hasMarker() throws IOException {
@@ -37,7 +37,7 @@ final class PoolBootstrapper {
     }
   }
 
-  private boolean hasNoFiles() {
+  static boolean hasNoFiles(PoolFiles files) {
     return Files.notExists(files.metadata()) && Files.notExists(files.data());
   }
 
@@ -78,7 +78,7 @@ final class PoolBootstrapper {
     } catch (StorageException.AlreadyExists _) {
       return ThinVolumeManager.open(files, null); // only the volume is missing
     } catch (IOException | RuntimeException e) {
-      if (hasNoFiles()) {
+      if (hasNoFiles(files)) {
         directory.delete(MARKER_FILE);
       }
       throw e;

@@ -106,11 +106,32 @@ public final class ServedPool implements Closeable {
       throws IOException {
     options.check();
     var first = new PoolBootstrapper(options);
-    var isNew = first.isNeeded();
-    if (isNew) {
+    if (first.isNeeded()) {
       ListenAddressCheck.require(options);
+      return serve(options, first.create(), true, holders);
     }
-    var volumes = isNew ? first.create() : openExisting(options);
+    // Replaying the mapping log may need space, and the socket needs an inode. The pool is closed
+    // between attempts, so that commands can work on it.
+    var retries = new RetryWindow(Duration.ofDays(1), Duration.ofSeconds(5));
+    while (true) {
+      try {
+        return serve(options, openExisting(options), false, holders);
+      } catch (StorageException.OutOfSpace full) {
+        LOG.log(Level.WARNING, "no volume is served until there is space: {0}", full.getMessage());
+        if (!retries.awaitNextAttempt()) {
+          throw full;
+        }
+      }
+    }
+  }
+
+  /// Takes ownership of the pool.
+  private static ServedPool serve(
+      ServerOptions options,
+      ThinVolumeManager volumes,
+      boolean isNew,
+      PoolHolderStore.HolderListener holders)
+      throws IOException {
     try {
       // After opening, because a busy pool is the more useful error.
       ListenAddressCheck.requireSocket(options);
@@ -143,20 +164,6 @@ public final class ServedPool implements Closeable {
         || (Files.isRegularFile(metadata) && FileDevice.isLocked(metadata))) {
       rejectServed(options.directory());
     }
-    var retries = new RetryWindow(Duration.ofDays(1), Duration.ofSeconds(5));
-    while (true) {
-      try {
-        return takeOver(options);
-      } catch (StorageException.OutOfSpace full) { // replaying the mapping log may need space
-        LOG.log(Level.WARNING, "no volume is served until there is space: {0}", full.getMessage());
-        if (!retries.awaitNextAttempt()) {
-          throw full;
-        }
-      }
-    }
-  }
-
-  private static ThinVolumeManager takeOver(ServerOptions options) throws IOException {
     return PoolLockWaiter.takeOver(
         options.files(),
         () -> ServedPoolMarker.isServed(options.files()),
@@ -175,11 +182,28 @@ public final class ServedPool implements Closeable {
       return builder.start();
     } catch (IOException e) {
       if (!(e instanceof BindException) && !(e.getCause() instanceof BindException)) {
+        requireSpaceForSocket(e);
         throw e;
       }
       throw new StorageException.Busy(
           "NBD: %s; stop the process that uses the address, or choose another with --socket"
               .formatted(e.getMessage()));
+    }
+  }
+
+  /// The JDK has no error code for a socket that a full disk refuses, so this creates a file.
+  private void requireSpaceForSocket(IOException failure) throws StorageException.OutOfSpace {
+    var socket = nbdSocket().orElse(null);
+    if (socket == null) {
+      return;
+    }
+    var probe = socket.resolveSibling(socket.getFileName() + ".probe");
+    try (var _ = FileDevice.create(probe, 0)) {
+      Files.delete(probe);
+    } catch (StorageException.OutOfSpace full) {
+      throw full;
+    } catch (IOException other) {
+      failure.addSuppressed(other);
     }
   }
 

@@ -3,6 +3,7 @@ package io.lumeo.server;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.pools.PoolFormatOptions;
 import io.lumeo.common.text.UnitFormat;
+import io.lumeo.configuration.settings.ListenAddress;
 import io.lumeo.host.PoolReference;
 import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.thin.volume.PoolFiles;
@@ -123,17 +124,23 @@ public record ServerOptions(
     }
   }
 
-  /// Parses a REST listen address.
+  /// Parses and resolves a listen address.
   ///
   /// @throws StorageException.InvalidArgument if it is malformed or its host is unknown
   public static InetSocketAddress address(String text) throws StorageException {
-    return address(text, REST_ADDRESS + " or 9000");
+    var address = parse(text, REST_ADDRESS + " or 9000");
+    try {
+      return new InetSocketAddress(InetAddress.getByName(address.host()), address.port());
+    } catch (UnknownHostException e) {
+      throw new StorageException.InvalidArgument(
+          "'%s' is not an address: the host is not known".formatted(text));
+    }
   }
 
   /// Parses `host:port`, `[host]:port`, or `port` on 127.0.0.1.
   ///
   /// @param examples valid values, for the error message
-  static InetSocketAddress address(String text, String examples) throws StorageException {
+  static ListenAddress parse(String text, String examples) throws StorageException {
     var colon = text.lastIndexOf(':');
     var host = colon < 0 ? "127.0.0.1" : text.substring(0, colon);
     var port = text.substring(colon + 1);
@@ -141,13 +148,8 @@ public record ServerOptions(
       throw new StorageException.InvalidArgument(
           "'%s' is not an address; write it as %s".formatted(text, examples));
     }
-    try {
-      var bare =
-          host.startsWith("[") && host.endsWith("]") ? host.substring(1, host.length() - 1) : host;
-      return new InetSocketAddress(InetAddress.getByName(bare), Integer.parseInt(port));
-    } catch (UnknownHostException e) {
-      throw new StorageException.InvalidArgument(
-          "'%s' is not an address: the host is not known".formatted(text));
-    }
+    var bare =
+        host.startsWith("[") && host.endsWith("]") ? host.substring(1, host.length() - 1) : host;
+    return new ListenAddress(bare, Integer.parseInt(port));
   }
 }

@@ -172,6 +172,7 @@ final class UpCommand implements Callable<Integer> {
       supervisor.supervise("log", log::check).awaitFirstRun();
       serveUntilStopped(
           server,
+          agent,
           new StartupBanner(server, directory, console.command()).text(),
           supervisor,
           output);
@@ -182,7 +183,7 @@ final class UpCommand implements Callable<Integer> {
   private void serveConfiguration(
       ConfigurationMonitor monitor, ComponentSupervisor supervisor, AsyncLogWriter output)
       throws IOException {
-    var read = monitor.read();
+    var read = monitor.readServerSettings();
     var settings = read.server();
     // Local commands use a separate loopback listener without TLS.
     var rest =
@@ -198,19 +199,26 @@ final class UpCommand implements Callable<Integer> {
                 : LumeoServer.start(read.state(), rest, monitor, supervisor)) {
       supervisor.supervise("log", log::check);
       serveUntilStopped(
-          server, StartupBanner.addresses(server, settings.names()), supervisor, output);
+          server, monitor, StartupBanner.addresses(server, settings.names()), supervisor, output);
     }
     output.write("stopped");
   }
 
   private void serveUntilStopped(
-      LumeoServer server, String banner, ComponentSupervisor supervisor, AsyncLogWriter output) {
+      LumeoServer server,
+      ServerAgentRuntime.Factory agent,
+      String banner,
+      ComponentSupervisor supervisor,
+      AsyncLogWriter output) {
     stop.arm(); // a signal may follow the first output immediately
     try (var _ = HeapTrimmer.start(LumeoServer.HEAP_CHECK_INTERVAL);
         var _ = SystemdStatusReporter.start("serving", supervisor)) {
       // Once it runs, the host daemon supervises itself.
       try (var hostDaemon = supervisor.supervise("host daemon", HostDaemon::startIfNeeded)) {
         hostDaemon.awaitFirstRun();
+      }
+      if (agent instanceof ConfigurationMonitor monitor) {
+        monitor.keepCopy();
       }
       server
           .warnings()
@@ -229,6 +237,7 @@ final class UpCommand implements Callable<Integer> {
     try (var agent = monitor.open(Optional.empty()).orElseThrow();
         var _ = HeapTrimmer.start(AGENT_HEAP_CHECK_INTERVAL)) {
       stop.arm();
+      monitor.keepCopy();
       agent.warning().ifPresent(console::warn);
       print("managing the systems of " + file);
       agent.start(supervisor);

@@ -8,6 +8,7 @@ import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.rig.SmallTmpfs;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.net.URI;
@@ -48,6 +49,79 @@ class DegradedServerIT {
           () -> Files.readString(directory.resolve("audit.jsonl")).contains("version 2"));
       assertThat(lumeo("pool list --dir DIR/pool", 0)).doesNotContain("failing");
     }
+  }
+
+  @Test
+  void aSyntaxErrorAndADamagedStateAfterAnUpgradeKeepNoVolumeDown() throws Exception {
+    var file = configure("@daily");
+    lumeo("up --config DIR/server.yaml", 0);
+    var state = directory.resolve("state/state.db");
+    var intact = Files.readAllBytes(state);
+    Files.writeString(state, "garbage".repeat(1000));
+    Files.writeString(file, "reports:\n\t- {name: [\n" + Files.readString(file));
+
+    var emptyCache = Map.of("LUMEO_CACHE_DIR", directory.resolve("cache").toString());
+    try (var server = LumeoProcess.serve(file, directory.resolve("log"), emptyCache)) {
+      flush();
+      assertThat(server.log()).contains("configuration is failing", "tabs are not allowed");
+
+      Files.write(state, intact);
+      server.awaitTrue(() -> server.log().contains("state is no longer failing"));
+      assertThat(lumeo("pool list --dir DIR/pool", 0)).contains("configuration is failing");
+    }
+  }
+
+  @Test
+  void aPoolWhoseDiskIsNotMountedIsNotReplacedByAnEmptyOne() throws Exception {
+    configure("@daily");
+    lumeo("up --config DIR/server.yaml", 0);
+    Files.move(directory.resolve("pool"), directory.resolve("unmounted"));
+
+    assertThat(lumeo("up --config DIR/server.yaml", 3))
+        .contains("mount its disk", "lumeo pool create --dir " + directory.resolve("pool"));
+    assertThat(directory.resolve("pool")).doesNotExist();
+
+    lumeo("pool create --dir DIR/pool", 0);
+    lumeo("up --config DIR/server.yaml", 0);
+  }
+
+  @Test
+  void aServerThatRestartsWithoutAnInodeForItsSocketWaits() throws Exception {
+    try (var disk = SmallTmpfs.mount(directory.resolve("pool"), 64)) {
+      lumeo("up DIR/pool --rest 0 --data-size 8M", 0);
+      ExternalTool.named("sh")
+          .run(
+              "-ec",
+              "mount -o remount,nr_inodes=100 $0; cd $0; for i in $(seq 100); do touch f$i || break; done",
+              disk.directory())
+          .expectSuccess();
+      var log = directory.resolve("log");
+      var server =
+          new ProcessBuilder(
+                  LumeoProcess.commandLine("up", disk.directory().toString(), "--rest=0"))
+              .redirectErrorStream(true)
+              .redirectOutput(log.toFile())
+              .start();
+      try {
+        await()
+            .until(
+                () -> Files.readString(log).contains("until there is space") || !server.isAlive());
+        assertThat(log).content().contains("until there is space");
+        ExternalTool.named("sh").run("-c", "rm $0/f*", disk.directory()).expectSuccess();
+        await().ignoreExceptions().untilAsserted(this::flush);
+      } finally {
+        server.destroyForcibly().waitFor();
+      }
+    }
+  }
+
+  @Test
+  void anUnknownHostNameOfTheNbdListenerKeepsNoVolumeDown() {
+    var up = "up DIR/pool --rest 0 --nbd no.such.host.invalid:10809";
+    assertThat(lumeo(up, 2)).as("a first start").contains("the host is not known");
+    lumeo("up DIR/pool --rest 0", 0);
+
+    assertThat(lumeo(up, 0)).contains("NBD listener is failing", "nbd.sock");
   }
 
   @Test

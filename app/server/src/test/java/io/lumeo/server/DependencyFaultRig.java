@@ -3,6 +3,7 @@ package io.lumeo.server;
 import static io.lumeo.server.ServerDependency.API_PORT;
 import static io.lumeo.server.ServerDependency.CERTIFICATE;
 import static io.lumeo.server.ServerDependency.CONFIGURATION;
+import static io.lumeo.server.ServerDependency.CONFIGURATION_DROP_IN;
 import static io.lumeo.server.ServerDependency.METRICS_PORT;
 import static io.lumeo.server.ServerDependency.NBD_PORT;
 import static io.lumeo.server.ServerDependency.OTHER_SYSTEM;
@@ -182,6 +183,11 @@ final class DependencyFaultRig implements Closeable {
             directory.resolve(SECRET_FILE.file),
             PostgresServer.PASSWORD.repeat(dependency == POSTGRESQL ? 1 : 9));
     Files.setPosixFilePermissions(secret, PosixFilePermissions.fromString("rw-------"));
+    if (dependency == CONFIGURATION_DROP_IN) {
+      var target = Files.createDirectory(directory.resolve(dependency.file));
+      Files.writeString(target.resolve("more.yaml"), "reports: []\n");
+      Files.createSymbolicLink(file().resolveSibling("conf.d"), target);
+    }
     if (dependency == OTHER_SYSTEM) {
       lumeo("pool create --dir DIR/other --data-size 8M --meta-size 1M");
     }

@@ -205,12 +205,14 @@ final class DependencyFaultRunner {
                                   + name
                                   + "|BackupFailed|HostDown|ChannelFailing|AuditLogBroken")
                           .asPredicate()));
-      until(
-          "a warning by status",
-          () ->
-              Pattern.compile(name + ".* is failing|valid token")
-                  .matcher(LumeoInProcess.run("pool list --dir DIR", rig.pool()).output())
-                  .find());
+      for (var command : List.of("pool list", "doctor")) {
+        until(
+            "a warning by " + command,
+            () ->
+                Pattern.compile(name + ".* is failing|valid token")
+                    .matcher(LumeoInProcess.run(command + " --dir DIR", rig.pool()).output())
+                    .find());
+      }
     }
 
     void expectFlushes() {

@@ -14,6 +14,8 @@ import java.util.stream.Stream;
 enum ServerDependency {
   CONFIGURATION(
       "configuration, configuration, ok, configuration", "etc/lumeo.yaml", "Configuration.file"),
+  /// `conf.d` is optional, so here it is a link to another disk.
+  CONFIGURATION_DROP_IN("configuration, configuration, ok, configuration", "drop-in/conf.d"),
   CONFIGURATION_COPY("ok, ok, ok, configuration copy", "cache/configurations"),
   STATE_FILE(
       "ok/state, state, audit log, state|audit log", "state/state.db", "Configuration.state"),

@@ -12,6 +12,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -115,7 +116,9 @@ public final class ConfigurationDirectory {
 
   private List<Path> dropInFiles() throws IOException {
     var directory = main.resolveSibling(DROP_IN_DIRECTORY);
-    if (!Files.isDirectory(directory)) {
+    // Files.isDirectory would take an error or a dangling link for a directory without policies.
+    if (Files.notExists(directory, LinkOption.NOFOLLOW_LINKS)
+        || !Files.readAttributes(directory, BasicFileAttributes.class).isDirectory()) {
       return List.of();
     }
     try (var entries = Files.list(directory)) {

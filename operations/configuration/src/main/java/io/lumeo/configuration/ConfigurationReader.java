@@ -12,11 +12,14 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /// Parses and validates a [Configuration]. Reports up to 1,000 errors in one pass, each with its
 /// position. Performs no I/O. Thread-safe.
 public final class ConfigurationReader {
+  private static final Pattern TOP_LEVEL_KEY = Pattern.compile("[\"']?(\\w+)");
+
   public ConfigurationReader() {}
 
   /// Parses the files in order. Lists are concatenated and mappings are merged; any other key
@@ -33,7 +36,42 @@ public final class ConfigurationReader {
   /// Parses only the keys that locate the state database, so that its history can be found although
   /// another section is invalid. All other settings get their defaults.
   public ConfigParseResult readStateLocation(List<ConfigSourceFile> sources) {
-    return read(sources, () -> false, key -> key.equals("state") || key.startsWith("database"));
+    return readOnly(sources, ConfigurationReader::locatesState);
+  }
+
+  /// As [#readStateLocation], and also parses the section `server`.
+  public ConfigParseResult readServerSettings(List<ConfigSourceFile> sources) {
+    return readOnly(sources, key -> locatesState(key) || key.equals("server"));
+  }
+
+  private static boolean locatesState(String key) {
+    return key.equals("state") || key.startsWith("database");
+  }
+
+  private ConfigParseResult readOnly(List<ConfigSourceFile> sources, Predicate<String> keys) {
+    var result = read(sources, () -> false, keys);
+    return result instanceof ConfigParseResult.Valid
+        ? result
+        : read(
+            sources.stream().map(source -> withoutOtherSections(source, keys)).toList(),
+            () -> false,
+            keys);
+  }
+
+  /// Drops the sections whose syntax errors would hide the wanted ones. In YAML's block style, a
+  /// section reaches from a key in the first column to the next one.
+  private static ConfigSourceFile withoutOtherSections(
+      ConfigSourceFile source, Predicate<String> keys) {
+    var text = new StringBuilder();
+    boolean isWanted = true;
+    for (var line : source.text().lines().toList()) {
+      var key = TOP_LEVEL_KEY.matcher(line);
+      if (key.lookingAt()) {
+        isWanted = keys.test(key.group(1));
+      }
+      text.append(isWanted ? line : "").append('\n');
+    }
+    return new ConfigSourceFile(source.file(), text.toString());
   }
 
   private ConfigParseResult read(

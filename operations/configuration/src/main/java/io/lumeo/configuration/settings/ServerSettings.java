@@ -54,7 +54,7 @@ public record ServerSettings(
           .required(
               "directory",
               ConfigScalarTypes.PATH,
-              "the pool directory; the pool is created if it does not exist")
+              "the pool directory; the first start creates the pool")
           .withDefault(
               "nbd",
               NBD,

@@ -37,19 +37,76 @@ public record LastValidConfiguration(Path file, boolean isInPool, ProcessEnviron
   private static final System.Logger LOG = System.getLogger(LastValidConfiguration.class.getName());
   private static final int MAX_BYTES = 16 << 20;
 
+  /// The pool that a server has opened with this configuration.
+  record ServedPoolRecord(String directory) {}
+
   /// Replaces the copy with valid sources. Does nothing if this user has no cache directory.
   ///
   /// @throws IOException if it cannot be written; the previous copy then stays
   public void save(List<ConfigSourceFile> sources) throws IOException {
+    write(name(), sources);
+  }
+
+  /// Records that a server has opened the pool in this directory. Does nothing if this user has no
+  /// cache directory.
+  ///
+  /// @throws IOException if it cannot be written
+  public void recordPool(Path pool) throws IOException {
+    write(poolRecordName(), new ServedPoolRecord(pool.toAbsolutePath().normalize().toString()));
+  }
+
+  /// Returns whether this is the pool that was [recorded][#recordPool] last.
+  ///
+  /// @throws IOException if the record is unreadable
+  public boolean hasServed(Path pool) throws IOException {
+    var directory = directory();
+    if (directory.isEmpty()) {
+      return false;
+    }
+    try (var trusted = TrustedDirectory.open(directory.get())) {
+      return trusted.exists(poolRecordName())
+          && JsonRecordMapper.fromTree(
+                  Json.read(trusted.readOwnedByCaller(poolRecordName(), MAX_BYTES)),
+                  ServedPoolRecord.class)
+              .directory()
+              .equals(pool.toAbsolutePath().normalize().toString());
+    }
+  }
+
+  /// Returns the last valid configuration; empty if none is known, or its storage no longer exists.
+  public Optional<Configuration> find() {
+    return parse(this::readCopy).or(() -> parse(this::readHistory)).filter(this::isInUse);
+  }
+
+  /// Returns what a server needs in order to serve its pool. Without a copy, that is the `server`
+  /// section of the files if it is valid, so that volumes do not wait for the state database. The
+  /// result may therefore lack all systems and policies, and no agent may run with it.
+  public Optional<Configuration> findServerSettings() {
+    return parse(this::readCopy).filter(this::isInUse).or(this::readServerSection).or(this::find);
+  }
+
+  private Optional<Configuration> readServerSection() {
+    try {
+      return new ConfigurationReader().readServerSettings(new ConfigurationDirectory(file).read())
+              instanceof ConfigParseResult.Valid(var partial)
+          ? Optional.of(partial).filter(it -> it.server().pool().isPresent() && isInUse(it))
+          : Optional.empty();
+    } catch (IOException _) {
+      return Optional.empty(); // the caller reports why the files are unusable
+    }
+  }
+
+  private void write(String name, Object value) throws IOException {
     var directory = directory();
     if (directory.isEmpty()) {
       return;
     }
-    var content = Json.writeString(sources).getBytes(StandardCharsets.UTF_8);
+    var content = Json.writeString(value).getBytes(StandardCharsets.UTF_8);
     try (var trusted = TrustedDirectory.open(directory.get())) {
-      if (!trusted.exists(name())
-          || !Arrays.equals(trusted.readOwnedByCaller(name(), MAX_BYTES), content)) {
-        trusted.write(name(), content, TrustedDirectory.PRIVATE);
+      if (!trusted.exists(name)
+          || !Arrays.equals(trusted.readOwnedByCaller(name, MAX_BYTES), content)) {
+        trusted.write(name, content, TrustedDirectory.PRIVATE);
+        trusted.flush();
       }
     } catch (IOException e) {
       throw new IOException(
@@ -57,11 +114,6 @@ public record LastValidConfiguration(Path file, boolean isInPool, ProcessEnviron
               .formatted(file, directory.get(), ComponentSupervisor.reasonOf(e)),
           e);
     }
-  }
-
-  /// Returns the last valid configuration; empty if none is known, or its storage no longer exists.
-  public Optional<Configuration> find() {
-    return parse(this::readCopy).or(() -> parse(this::readHistory)).filter(this::isInUse);
   }
 
   private interface SourceReader {
@@ -126,6 +178,10 @@ public record LastValidConfiguration(Path file, boolean isInPool, ProcessEnviron
     return isInPool
         ? Optional.of(file.resolveSibling(PoolConfigFiles.STATE))
         : CacheDirectory.of(environment.environment(), "configurations").create();
+  }
+
+  private String poolRecordName() {
+    return "pool-of-" + name();
   }
 
   private String name() {

@@ -60,7 +60,9 @@ record ServerFaultQuery(ProcessEnvironment environment, StorageSystemSelector se
               .toAbsolutePath()
               .normalize();
       return Optional.of(
-          new LastValidConfiguration(file, false, environment).find().orElseThrow(() -> e));
+          new LastValidConfiguration(file, false, environment)
+              .findServerSettings()
+              .orElseThrow(() -> e));
     }
   }
 
