@@ -142,7 +142,10 @@ public final class SupervisedComponent implements AutoCloseable {
   }
 
   private void runOnce() {
-    runningSinceNanos = OptionalLong.of(System.nanoTime());
+    // The first run counts from the creation, as the wait for it does.
+    if (firstRun.isDone()) {
+      runningSinceNanos = OptionalLong.of(System.nanoTime());
+    }
     try {
       action.run();
       failure = null;

@@ -86,6 +86,21 @@ class ComponentSupervisorTest {
     }
   }
 
+  /// Its caller would otherwise take a dead mount for a working one, and access it.
+  @Test
+  void aFirstRunThatHangsIsAFaultWhenTheWaitForItEnds() {
+    var mount = new CompletableFuture<Boolean>();
+    try (var supervisor =
+        new ComponentSupervisor(new ComponentSupervisor.Timing(NEVER, Duration.ofMillis(1)))) {
+      for (int round = 0; round < 200; round++) {
+        var part = supervisor.supervise("part", mount::join);
+        part.awaitFirstRun();
+        assertThat(part.fault()).isPresent();
+      }
+    }
+    mount.complete(true);
+  }
+
   @Test
   void aTaskThatHangsIsNotStartedAgainAndStopsNoOther() throws Exception {
     var mount = new CompletableFuture<Boolean>();
