@@ -101,7 +101,7 @@ record PoolSummary(
       case OUT_OF_METADATA_SPACE ->
           new HealthStatus(
               HealthStatus.State.OUT_OF_SPACE,
-              "the pool is out of metadata space, so no new blocks can be written",
+              "the pool is out of metadata space, so writes that need new blocks wait or fail",
               RemedyAction.EXTEND_POOL_METADATA
                   .of("", "+SIZE")
                   .withInstruction("extend the metadata with '{command}'"));

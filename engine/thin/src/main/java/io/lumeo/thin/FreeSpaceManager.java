@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 /// Manages a pool's free space: queues writers when the pool is full, raises low-water events and
 /// triggers auto-extension.
 ///
-/// A write that finds no free data block waits up to the configured timeout. When it expires, all
-/// waiting writes fail, and later writes fail immediately until space is available.
+/// A write that finds no free data or metadata block waits up to the configured timeout. When it
+/// expires, all waiting writes fail, and later writes fail immediately until space is available.
 final class FreeSpaceManager {
   /// The maximum number of extra commits when other threads consume the freed space. Each retry
   /// means that another thread made progress, so more than one or two are rare.
@@ -120,7 +120,11 @@ final class FreeSpaceManager {
         }
         checkLowWater();
         pool.setMode(PoolMode.OUT_OF_METADATA_SPACE, "no metadata block is free");
-        throw outOfMetadataSpace();
+        if (errorIfNoSpace() || isStopping) {
+          throw outOfMetadataSpace();
+        }
+        startTimeout();
+        return pool.changeCount();
       }
       if (metadata.allocatableDataBlocks() == 0 && (punching > 0 || extending)) {
         return pool.changeCount();
@@ -183,8 +187,12 @@ final class FreeSpaceManager {
         return; // space became available while the timer was firing
       }
       switch (pool.mode()) {
-        // Writers keep waiting for data space after another has run out of metadata space.
-        case OUT_OF_DATA_SPACE, OUT_OF_METADATA_SPACE -> failWaiters();
+        case OUT_OF_DATA_SPACE, OUT_OF_METADATA_SPACE -> {
+          // The disk may have had space since the last attempt, so the waiters make another.
+          dataExtender.allowRetry();
+          metadataExtender.allowRetry();
+          failWaiters();
+        }
         // No writer is waiting.
         case WRITE, READ_ONLY, FAIL -> {}
       }

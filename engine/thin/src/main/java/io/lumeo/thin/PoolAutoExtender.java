@@ -152,6 +152,11 @@ final class PoolAutoExtender {
   void resetBackoff() {
     failure = null;
     backoff = INITIAL_BACKOFF;
+    allowRetry();
+  }
+
+  /// Ends the current backoff early. Requires the metadata lock.
+  void allowRetry() {
     if (retry != null) {
       retry.cancel();
       retry = null;

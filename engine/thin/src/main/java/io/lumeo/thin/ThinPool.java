@@ -279,7 +279,8 @@ public final class ThinPool implements Closeable {
           device,
           new MappingLogRecord.UnmapBlocks(device.id, begin, begin + step),
           now -> now.unmap(device, begin, begin + step));
-      if (state.mode() == PoolMode.OUT_OF_DATA_SPACE) {
+      if (state.mode() == PoolMode.OUT_OF_DATA_SPACE
+          || state.mode() == PoolMode.OUT_OF_METADATA_SPACE) {
         commits.scheduleEarly();
       }
       return begin + step;

@@ -6,6 +6,8 @@ import static io.lumeo.thin.repair.ThinPoolFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.BlockDevice;
+import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.testing.CrashingDisk;
 import io.lumeo.testing.DiskFault;
@@ -14,20 +16,26 @@ import io.lumeo.testing.SeededTest;
 import io.lumeo.testing.Slow;
 import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// The standard dm-thin test scenarios for extending and exhausting metadata. The kernel aborts to
 /// read-only mode on exhaustion; Lumeo loses nothing, keeps serving reads and overwrites, and needs
 /// only an extension.
 class MetadataResizeScenariosTest {
   private static final long SMALL = 64 * 4096;
+  private static final PoolOptions FAILING = PoolOptions.DEFAULT.withErrorIfNoSpace(true);
 
   @Test
   @DisplayName("resize-no-io")
@@ -94,7 +102,7 @@ class MetadataResizeScenariosTest {
   @Test
   @DisplayName("resize-after-exhaust")
   void extendingExhaustedMetadataResumesWrites() throws IOException {
-    try (var scenario = new ThinPoolFixture(SMALL, 40_000, BLOCK, PoolOptions.DEFAULT)) {
+    try (var scenario = new ThinPoolFixture(SMALL, 40_000, BLOCK, FAILING)) {
       var device = scenario.create(0, 40_000);
       long filled = exhaust(device);
       scenario.pool().extendMetadata(4 << 20);
@@ -103,6 +111,129 @@ class MetadataResizeScenariosTest {
       assertHolds(device, filled * 100 * BLOCK, 512, 5);
       scenario.pool().message("create_thin 1");
     }
+  }
+
+  @Test
+  void waitingWriteResumesWhenTheMetadataIsExtended() throws IOException {
+    try (var scenario = new ThinPoolFixture(SMALL, 40_000, BLOCK, PoolOptions.DEFAULT);
+        var writer = waitingWrite(scenario)) {
+      scenario.pool().extendMetadata(4 << 20);
+      writer.join();
+      assertThat(scenario.pool().mode()).isEqualTo(PoolMode.WRITE);
+    }
+  }
+
+  @Test
+  void waitingWriteResumesAfterADeletion() throws IOException {
+    try (var scenario = new ThinPoolFixture(SMALL, 40_000, BLOCK, PoolOptions.DEFAULT)) {
+      try (var other = scenario.create(1, 1000)) {
+        for (long block = 0; block < 1000; block++) {
+          other.write(block * BLOCK, bytes(1, 512));
+        }
+      }
+      try (var writer = waitingWrite(scenario)) {
+        scenario.pool().message("delete 1");
+        writer.join();
+      }
+    }
+  }
+
+  @Test
+  void waitingWriteResumesAfterADiscardWithoutAFlush() throws IOException {
+    try (var scenario = new ThinPoolFixture(SMALL, 40_000, BLOCK, PoolOptions.DEFAULT);
+        var writer = waitingWrite(scenario)) {
+      scenario.device(0, 40_000).discard(0, 40_000L * BLOCK);
+      scenario.clock.advance(PoolOptions.DEFAULT.commitPeriod());
+      writer.join();
+    }
+  }
+
+  @Test
+  void waitingWriteFailsAfterTheTimeout() throws IOException {
+    try (var scenario = new ThinPoolFixture(SMALL, 40_000, BLOCK, PoolOptions.DEFAULT);
+        var writer = waitingWrite(scenario)) {
+      assertThat(scenario.pool().status().errorIfNoSpace()).isFalse();
+      scenario.clock.advance(PoolOptions.DEFAULT.noSpaceTimeout());
+      assertThatThrownBy(writer::join).hasMessageContaining("free metadata blocks");
+      assertThat(scenario.pool().status().errorIfNoSpace()).isTrue();
+
+      scenario.pool().extendMetadata(4 << 20);
+      assertThat(scenario.pool().status().errorIfNoSpace()).isFalse();
+    }
+  }
+
+  @Test
+  void stopEndsAWaitForMetadata() throws IOException {
+    try (var scenario = new ThinPoolFixture(SMALL, 40_000, BLOCK, PoolOptions.DEFAULT);
+        var writer = waitingWrite(scenario)) {
+      scenario.pool().failWaitingWrites();
+      assertThatThrownBy(writer::join).isInstanceOf(StorageException.OutOfSpace.class);
+    }
+  }
+
+  /// The second timeout is shorter than the backoff.
+  @ParameterizedTest
+  @ValueSource(longs = {60_000, 500})
+  void waitingWriteResumesWhenTheAutomaticExtensionSucceeds(long timeoutMillis) throws IOException {
+    var options =
+        PoolOptions.DEFAULT
+            .withNoSpaceTimeout(Duration.ofMillis(timeoutMillis))
+            .withAutoExtension(
+                new AutoExtendConfig(
+                    new AutoExtendConfig.Proportional(80, 20), AutoExtendConfig.UNLIMITED));
+    var isDiskFull = new AtomicBoolean(true);
+    try (var metadata = new MemoryDevice(SMALL);
+        var data = new MemoryDevice(40_000L * BLOCK)) {
+      ThinPool.format(metadata, data, BLOCK);
+      var limited =
+          (BlockDevice)
+              Proxy.newProxyInstance(
+                  BlockDevice.class.getClassLoader(),
+                  new Class<?>[] {BlockDevice.class},
+                  (_, method, arguments) -> {
+                    if (method.getName().equals("allocate") && isDiskFull.get()) {
+                      throw new StorageException.OutOfSpace("the disk is full");
+                    }
+                    return method.invoke(metadata, arguments);
+                  });
+      var clock = new SimulatedPoolClock();
+      try (var pool = ThinPool.open(limited, data, options, clock)) {
+        pool.createThin(new ThinDeviceId(0));
+        var device = pool.openDevice(new ThinDeviceId(0), 40_000L * BLOCK, false, null);
+        try (var writer = waitingWrite(pool, device)) {
+          isDiskFull.set(false);
+          clock.advance(Duration.ofMillis(Math.min(timeoutMillis, 1000)));
+          writer.join();
+        }
+      }
+    }
+  }
+
+  private static BackgroundTask waitingWrite(ThinPoolFixture scenario) throws IOException {
+    return waitingWrite(scenario.pool(), scenario.create(0, 40_000));
+  }
+
+  /// Fills the metadata, and returns once the last write has found no space.
+  private static BackgroundTask waitingWrite(ThinPool pool, ThinDevice device) {
+    var full = new CompletableFuture<Boolean>();
+    pool.addListener(event -> {
+      if (event instanceof PoolEvent.ModeChanged changed
+          && changed.to() == PoolMode.OUT_OF_METADATA_SPACE) {
+        full.complete(true);
+      }
+    });
+    var writer =
+        BackgroundTask.run(() -> {
+          try {
+            for (long block = 0; !full.isDone(); block++) {
+              device.write(block * BLOCK, bytes(1, 512));
+            }
+          } finally {
+            full.complete(false);
+          }
+        });
+    assertThat(full.join()).isTrue();
+    return writer;
   }
 
   /// Writes to distant blocks to grow the tree until the metadata is full. Returns the number of
@@ -124,7 +255,7 @@ class MetadataResizeScenariosTest {
   @Test
   @DisplayName("exhausting-metadata-space-aborts-to-read-only")
   void exhaustedMetadataKeepsDataAndAllowsReadsAndOverwrites() throws IOException {
-    try (var scenario = new ThinPoolFixture(2 * SMALL, 40_000, BLOCK, PoolOptions.DEFAULT)) {
+    try (var scenario = new ThinPoolFixture(2 * SMALL, 40_000, BLOCK, FAILING)) {
       var device = scenario.create(0, 40_000);
       long filled = exhaust(device);
       assertThat(scenario.pool().status().mode()).isEqualTo(PoolMode.OUT_OF_METADATA_SPACE);
@@ -152,7 +283,7 @@ class MetadataResizeScenariosTest {
   @Test
   void concurrentWritersAreRejectedOnlyWhenNoCommitCanHelp() throws IOException {
     int writers = 32;
-    try (var scenario = new ThinPoolFixture(SMALL, 40_000, BLOCK, PoolOptions.DEFAULT)) {
+    try (var scenario = new ThinPoolFixture(SMALL, 40_000, BLOCK, FAILING)) {
       var device = scenario.create(0, 40_000);
       var next = new AtomicLong();
       var tasks =
@@ -182,7 +313,7 @@ class MetadataResizeScenariosTest {
 
   @Test
   void discardsFreeExhaustedMetadata() throws IOException {
-    try (var scenario = new ThinPoolFixture(SMALL, 40_000, BLOCK, PoolOptions.DEFAULT)) {
+    try (var scenario = new ThinPoolFixture(SMALL, 40_000, BLOCK, FAILING)) {
       var device = scenario.create(0, 40_000);
       exhaust(device);
       device.discard(0, device.sizeBytes());
@@ -196,7 +327,7 @@ class MetadataResizeScenariosTest {
 
   @Test
   void aDeviceCanBeDeletedInAPoolWithoutMetadataSpace() throws IOException {
-    try (var scenario = new ThinPoolFixture(SMALL, 40_000, BLOCK, PoolOptions.DEFAULT)) {
+    try (var scenario = new ThinPoolFixture(SMALL, 40_000, BLOCK, FAILING)) {
       try (var device = scenario.create(0, 40_000)) {
         exhaust(device);
       }
@@ -400,7 +531,7 @@ class MetadataResizeScenariosTest {
   @Test
   @DisplayName("thin-remove-works-after-resize")
   void aDeviceCanBeDeletedAfterTheMetadataHasGrown() throws IOException {
-    try (var scenario = new ThinPoolFixture(SMALL, 40_000, BLOCK, PoolOptions.DEFAULT)) {
+    try (var scenario = new ThinPoolFixture(SMALL, 40_000, BLOCK, FAILING)) {
       try (var device = scenario.create(0, 40_000)) {
         exhaust(device);
       }
@@ -413,7 +544,7 @@ class MetadataResizeScenariosTest {
   @SeededTest(seeds = 10)
   @DisplayName("recover-after-crash")
   void poolOutOfMetadataIsConsistentAfterACrash(Random random) throws IOException {
-    try (var scenario = new ThinPoolFixture(SMALL, 40_000, BLOCK, PoolOptions.DEFAULT)) {
+    try (var scenario = new ThinPoolFixture(SMALL, 40_000, BLOCK, FAILING)) {
       var device = scenario.create(0, 40_000);
       device.write(0, bytes(9, 512));
       device.flush();
