@@ -430,6 +430,22 @@ public final class DiskSpaceMap {
     return block;
   }
 
+  /// [Reserves][#reserve()] a given block. Returns false if it cannot be allocated now.
+  ///
+  /// @throws IOException if the block is out of range, or its bitmap is unreadable or damaged
+  public boolean tryReserve(long block) throws IOException {
+    int bitmap = (int) (block / ENTRIES);
+    int entry = (int) (block % ENTRIES);
+    if (count(block) > 0
+        || freed.contains(bitmap, entry)
+        || reserved.contains(bitmap, entry)
+        || sealedFreed.stream().anyMatch(sealed -> sealed.contains(bitmap, entry))) {
+      return false;
+    }
+    reserved.add(bitmap, entry);
+    return true;
+  }
+
   /// Sets the reference count of a reserved block to one.
   ///
   /// @throws IOException if the metadata is full, unreadable or damaged

@@ -17,6 +17,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
@@ -38,6 +39,9 @@ import org.jspecify.annotations.Nullable;
 public final class ThinPool implements Closeable {
   /// The number of virtual blocks scanned per lock acquisition when computing usage.
   private static final long USAGE_STEP_BLOCKS = 1 << 16;
+
+  /// The number of data blocks that are withheld from writers while they are punched.
+  private static final int PUNCH_STEP_BLOCKS = 256;
 
   final StripedBlockLocks stripes = new StripedBlockLocks();
   final BlockBufferPool buffers;
@@ -451,6 +455,54 @@ public final class ThinPool implements Closeable {
       state.lock();
       try {
         owner.cancelReservation(block);
+        space.endPunching();
+        state.signalChange();
+      } finally {
+        state.unlock();
+      }
+    }
+  }
+
+  /// Punches free blocks out of the data file until it occupies at most `allocatedBytes`, or none
+  /// is left. Writes continue meanwhile. Does nothing on a block device.
+  ///
+  /// @throws IOException if the pool is not writable, or punching fails
+  public void punchFreeBlocks(long allocatedBytes) throws IOException {
+    long blocks = status().dataTotalBlocks();
+    for (long begin = 0;
+        begin < blocks
+            && data.hostSpace().filter(it -> it.allocatedBytes() > allocatedBytes).isPresent();
+        begin += PUNCH_STEP_BLOCKS) {
+      punchFreeRange(begin, (int) Math.min(PUNCH_STEP_BLOCKS, blocks - begin));
+    }
+  }
+
+  /// Reserves the blocks as a write does, so that neither a writer nor a commit refers to them.
+  private void punchFreeRange(long begin, int count) throws IOException {
+    var free = new BitSet(count);
+    var owner =
+        underMetadataLock(now -> {
+          state.requireWritable();
+          space.beginPunching();
+          return now;
+        });
+    try {
+      underMetadataLock(_ -> {
+        state.requireWritable();
+        for (int i = 0; i < count; i++) {
+          free.set(i, owner.tryReserveDataBlock(begin + i));
+        }
+        return free;
+      });
+      for (int from = free.nextSetBit(0); from >= 0; ) {
+        int to = free.nextClearBit(from);
+        data.discard((begin + from) * dataBlockBytes, (to - from) * dataBlockBytes);
+        from = free.nextSetBit(to);
+      }
+    } finally {
+      state.lock();
+      try {
+        free.stream().forEach(i -> owner.cancelReservation(begin + i));
         space.endPunching();
         state.signalChange();
       } finally {
@@ -1055,6 +1107,7 @@ public final class ThinPool implements Closeable {
   /// failure in between only leaves the device larger than needed. Called with no locks held, by
   /// one thread at a time.
   private void growData(long newBytes) throws IOException {
+    long before = status().dataTotalBytes();
     retryWithCommits(commitsLeft -> canExtendData(newBytes, commitsLeft));
     long alignedBytes = newBytes / dataBlockBytes * dataBlockBytes;
     if (options().reserveSpace()) {
@@ -1064,10 +1117,20 @@ public final class ThinPool implements Closeable {
       data.extend(alignedBytes);
     }
     if (options().reserveSpace()) {
-      long before = status().dataTotalBytes();
-      data.allocate(before, alignedBytes - before);
+      reserveExtension(before, alignedBytes - before);
     }
     retryWithCommits(commitsLeft -> tryExtendData(newBytes, commitsLeft));
+  }
+
+  /// Preallocates all or nothing of a range beyond the pool's last block.
+  private void reserveExtension(long offset, long lengthBytes) throws IOException {
+    try {
+      data.allocate(offset, lengthBytes);
+    } catch (IOException failure) {
+      try (Closeable _ = () -> data.discard(offset, lengthBytes)) {
+        throw failure;
+      }
+    }
   }
 
   /// Returns false if a commit may free the missing metadata space.

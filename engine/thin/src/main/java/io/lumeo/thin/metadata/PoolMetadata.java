@@ -759,6 +759,13 @@ public final class PoolMetadata {
     return dataMap.reserve();
   }
 
+  /// Reserves a given data block. Returns false if it cannot be allocated now.
+  ///
+  /// @throws IOException if the metadata is unreadable or damaged
+  public boolean tryReserveDataBlock(long dataBlock) throws IOException {
+    return dataMap.tryReserve(dataBlock);
+  }
+
   public void cancelReservation(long dataBlock) {
     dataMap.cancelReservation(dataBlock);
   }

@@ -257,7 +257,7 @@ public final class ThinVolumeManager implements Closeable {
       if (!pool.options().readOnly()) {
         tryAllocate(metadata);
         if (effective.reserveSpace()) {
-          tryReserve(data);
+          tryReserve(pool, data);
         }
       }
       var volumes = new ThinVolumeManager(files, metadata, data, errors, pool, catalog, clock);
@@ -396,8 +396,10 @@ public final class ThinVolumeManager implements Closeable {
       registry.requireWritable();
     }
     var before = pool.options();
+    boolean reserves = options.reserveSpace() && !stored.reserveSpace();
+    long allocatedBytes = reserves ? allocatedBytes(dataFile) : Long.MAX_VALUE;
     try {
-      if (options.reserveSpace() && !stored.reserveSpace()) {
+      if (reserves) {
         pool.setOptions(before.withReserveSpace(true)); // first, so that no new holes appear
         pool.awaitDataDevice();
         dataFile.reserveAll();
@@ -410,9 +412,27 @@ public final class ThinVolumeManager implements Closeable {
       }
     } catch (IOException e) {
       pool.setOptions(before);
+      undoReservation(pool, allocatedBytes);
       throw e;
     }
     pool.setOptions(options);
+  }
+
+  /// Returns [Long#MAX_VALUE] for a block device.
+  private static long allocatedBytes(PoolDisk data) throws IOException {
+    return data.hostSpace().map(BlockDevice.HostSpace::allocatedBytes).orElse(Long.MAX_VALUE);
+  }
+
+  /// A reservation that runs into a quota would leave no space for the pool's other files.
+  private static void undoReservation(ThinPool pool, long allocatedBytes) {
+    try {
+      pool.punchFreeBlocks(allocatedBytes);
+    } catch (IOException e) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "cannot return the space of a failed reservation: {0}",
+          e.getMessage());
+    }
   }
 
   /// Returns the current status without committing.
@@ -541,14 +561,17 @@ public final class ThinVolumeManager implements Closeable {
   }
 
   /// Reserves the space again, because a copy of the file may be sparse.
-  private static void tryReserve(PoolDisk data) {
+  private static void tryReserve(ThinPool pool, PoolDisk data) {
+    long allocatedBytes = Long.MAX_VALUE;
     try {
-      if (data.hostSpace().filter(space -> space.allocatedBytes() < data.sizeBytes()).isPresent()) {
+      allocatedBytes = allocatedBytes(data);
+      if (allocatedBytes < data.sizeBytes()) {
         data.reserveAll();
       }
     } catch (IOException e) {
       LOG.log(
           System.Logger.Level.WARNING, "writes may have to wait for space: {0}", e.getMessage());
+      undoReservation(pool, allocatedBytes);
     }
   }
 
