@@ -4,7 +4,6 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
-import io.lumeo.block.TrustedDirectory;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.PoolStatus;
@@ -136,13 +135,10 @@ public final class PoolMove implements Closeable {
     }
     volumes.log.suspend();
     var files = PoolFiles.in(record.target());
-    try (var _ = volumes.registry.lock();
-        var directory = TrustedDirectory.open(record.target())) {
-      directory.write(
-          String.valueOf(files.catalog().getFileName()),
-          volumes.catalog.compacted(files.catalog(), List.of()),
-          TrustedDirectory.READABLE);
-      directory.flush();
+    try (var _ = volumes.registry.lock()) {
+      var catalog = volumes.catalog.compacted(files.catalog(), List.of());
+      VolumeCatalog.replaceFile(files.catalog(), catalog).close();
+      VolumeCatalog.syncDirectory(files.catalog());
       hooks.afterStep();
       var kept =
           hasUnreadableMetadata()

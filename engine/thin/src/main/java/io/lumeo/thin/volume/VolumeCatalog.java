@@ -83,6 +83,7 @@ import org.jspecify.annotations.Nullable;
 public final class VolumeCatalog implements Closeable {
   private static final int MAX_BYTES = 1 << 30;
   private static final System.Logger LOG = System.getLogger(VolumeCatalog.class.getName());
+  private static final String TEMPORARY_SUFFIX = ".new";
   private static final String HEADER = "lumeo-catalog 2";
   private static final String SHUTDOWN_RECORD = "closed";
   private static final String HOLDERS = "holders";
@@ -222,7 +223,7 @@ public final class VolumeCatalog implements Closeable {
   }
 
   private String temporaryName() {
-    return fileName() + ".new";
+    return fileName() + TEMPORARY_SUFFIX;
   }
 
   private void load(byte[] content) throws IOException {
@@ -574,6 +575,7 @@ public final class VolumeCatalog implements Closeable {
     lines = 2 + liveLines();
     shutdownRecord = null;
     needsRewrite = false;
+    var _ = tryReserve();
     try (var _ = channel) {
       channel = null;
     }
@@ -778,11 +780,12 @@ public final class VolumeCatalog implements Closeable {
     return new IOException("cannot write %s: %s".formatted(file, cause.getMessage()), cause);
   }
 
-  /// Tries it, because the free space says nothing about quotas, and little on Btrfs.
+  /// Tries it, because the free space says nothing about quotas or inodes, and little on Btrfs.
   private boolean canAllocate(long lengthBytes) {
     try (var dir = TrustedDirectory.openParentOf(file);
         Closeable _ = () -> dir.delete(temporaryName())) {
-      dir.create(temporaryName(), TrustedDirectory.READABLE).close();
+      dir.delete(temporaryName());
+      dir.createPinned(temporaryName()).close(); // unlike a channel, it identifies a lack of space
       try (var device = dir.openDevice(temporaryName(), FileDevice.AccessMode.READ_WRITE)) {
         device.reserve(0, lengthBytes + RESERVE_BYTES);
       }
@@ -825,7 +828,7 @@ public final class VolumeCatalog implements Closeable {
   /// Writes the live records and `more` to a temporary file, and renames it over the catalog.
   private void rewrite(List<String> more) throws IOException {
     var bytes = compacted(file, more);
-    var fresh = replaceFile(bytes);
+    var fresh = replaceFile(file, bytes);
     close();
     channel = fresh;
     end = bytes.length;
@@ -853,19 +856,21 @@ public final class VolumeCatalog implements Closeable {
     return text.toString().getBytes(StandardCharsets.UTF_8);
   }
 
-  /// Returns the new file, open for writing.
-  private FileChannel replaceFile(byte[] bytes) throws IOException {
-    try (var dir = TrustedDirectory.openParentOf(file)) {
-      var fresh = dir.create(temporaryName(), TrustedDirectory.READABLE);
+  /// Replaces a catalog atomically, and returns the new file, open for writing.
+  static FileChannel replaceFile(Path path, byte[] bytes) throws IOException {
+    var name = String.valueOf(path.getFileName());
+    var temporary = name + TEMPORARY_SUFFIX;
+    try (var dir = TrustedDirectory.openParentOf(path)) {
+      var fresh = dir.create(temporary, TrustedDirectory.READABLE);
       try {
-        disableCopyOnWrite(dir, temporaryName());
+        disableCopyOnWrite(dir, temporary);
         writeFully(fresh, bytes, 0);
         fresh.force(true);
-        dir.rename(temporaryName(), fileName());
+        dir.rename(temporary, name);
         return fresh;
       } catch (IOException e) {
         fresh.close();
-        dir.delete(temporaryName());
+        dir.delete(temporary);
         throw e;
       }
     }

@@ -14,6 +14,7 @@ import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.PoolProgressMonitor;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -100,39 +101,85 @@ class FullFileSystemsIT {
 
   @Test
   void entryOfAGuestWaitsForSpace() throws Exception {
+    try (var volumes = create("btrfs", PoolOptions.DEFAULT.withNoSpaceTimeout(Duration.ZERO))) {
+      sh("btrfs subvolume snapshot -r disk disk/snapshot");
+      fill();
+      assertGuestWaitsUntilFreed(volumes);
+    }
+  }
+
+  @Test
+  void entryOfAGuestWaitsForAnInode() throws Exception {
+    sh("mkdir disk; mount -t tmpfs -o mode=755,size=32m,nr_inodes=32 lumeo-test disk");
+    try (var volumes = create(files(), PoolOptions.DEFAULT.withNoSpaceTimeout(Duration.ZERO))) {
+      // As after a failed append, the next change needs a new file.
+      volumes.catalog.setHoldersInMemory(volumes.get("v").id(), VolumeHolders.NONE);
+      sh("touch disk/filler; i=0; while touch disk/empty$i; do i=$((i + 1)); done");
+      assertGuestWaitsUntilFreed(volumes);
+    }
+  }
+
+  private void assertGuestWaitsUntilFreed(ThinVolumeManager volumes) throws Exception {
     var guest =
         new VolumeHolder(
             "g", VolumeHolder.Kind.GUEST, VolumeHolder.Access.WRITER, "", "", "", "", null);
-    try (var volumes = create("btrfs", PoolOptions.DEFAULT.withNoSpaceTimeout(Duration.ZERO))) {
-      var events = new Semaphore(0);
-      volumes.addListener(_ -> events.release());
-      sh("btrfs subvolume snapshot -r disk disk/snapshot");
+    var events = new Semaphore(0);
+    volumes.addListener(_ -> events.release());
+    var id = volumes.get("v").id();
+    var stored =
+        new FutureTask<>(() -> {
+          try {
+            return volumes
+                .holders()
+                .replace(id, VolumeHolders.NONE, new VolumeHolders(1, List.of(guest)), false);
+          } finally {
+            events.release();
+          }
+        });
+    Thread.ofPlatform().start(stored);
+    events.acquire();
+    free();
+    assertThat(stored.get()).isTrue();
+  }
+
+  @Test
+  void movedPoolCanDeleteVolumesOnAFullBtrfs() throws IOException {
+    mount("btrfs");
+    var old = Files.createDirectory(scratch.resolve("old"));
+    try (var volumes = create(PoolFiles.in(old), FAILING)) {
+      for (int i = 0; i < 40; i++) {
+        volumes.createVolume("v" + i, MIB, Set.of(), null, null);
+      }
+      try (var move =
+          new PoolMove(volumes, new PoolMoveRecord("1", old, scratch.resolve("disk")))) {
+        move.copy(PoolProgressMonitor.NONE);
+        move.commit();
+      }
       fill();
-      var id = volumes.get("v").id();
-      var stored =
-          new FutureTask<>(() -> {
-            try {
-              return volumes
-                  .holders()
-                  .replace(id, VolumeHolders.NONE, new VolumeHolders(1, List.of(guest)), false);
-            } finally {
-              events.release();
-            }
-          });
-      Thread.ofPlatform().start(stored);
-      events.acquire();
-      free();
-      assertThat(stored.get()).isTrue();
+      for (int i = 0; i < 5; i++) {
+        volumes.delete("v" + i, PoolProgressMonitor.NONE);
+      }
+    }
+    for (var file : List.of(files().catalog(), files().metadata(), files().data())) {
+      assertThat(ExternalTool.named("lsattr").run(file).stdout()).matches("(?s)-*C-* .*");
     }
   }
 
   private ThinVolumeManager create(String type, PoolOptions options) throws IOException {
+    mount(type);
+    return create(files(), options);
+  }
+
+  private void mount(String type) {
     sh(
         "truncate -s 300M image; mkfs.%s -q image; mkdir disk; mount -o loop image disk"
             .formatted(type));
+  }
+
+  private static ThinVolumeManager create(PoolFiles files, PoolOptions options) throws IOException {
     var volumes =
         ThinVolumeManager.create(
-            files(), new ThinVolumeManager.FormatOptions(BLOCK, 4 * MIB, MIB, options));
+            files, new ThinVolumeManager.FormatOptions(BLOCK, 4 * MIB, MIB, options));
     volumes.createVolume("v", 8 * MIB, Set.of(), null, null);
     return volumes;
   }
