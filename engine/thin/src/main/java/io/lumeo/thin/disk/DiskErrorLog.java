@@ -131,13 +131,13 @@ public final class DiskErrorLog implements Closeable {
   ///
   /// @param kept the errors that still matter there
   /// @throws IOException if it does not
-  public synchronized void moveTo(Path target, DiskErrorCounts kept, MoveCommit commit)
-      throws IOException {
+  public synchronized void moveTo(
+      Path target, MirrorTarget guard, DiskErrorCounts kept, MoveCommit commit) throws IOException {
     var lost = new TreeMap<Long, BadRange>();
     ranges.values().stream()
         .filter(range -> range.state() != BadRange.State.FAILED)
         .forEach(range -> lost.put(range.begin(), range.with(BadRange.State.LOST)));
-    write(target, kept, lost.values());
+    guard.run(MirrorTarget.Deadline.SYNC, () -> write(target, kept, lost.values()));
     commit.run();
     file = target;
     counts = kept;

@@ -4,37 +4,45 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
+import io.lumeo.thin.disk.MirrorTarget.Deadline;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
-/// Copies a [PoolDisk] while it is in use, as `pvmove` does. Every change and flush goes to both
-/// devices, so a region is copied once however much is written, and switching needs no pause.
+/// Copies a [PoolDisk] while it is in use, as `pvmove` does. Every change goes to both devices, so
+/// a region is copied once however much is written, and switching needs no pause.
 ///
-/// An error of the target fails only the copy, until [#requireInSync]. Thread-safe.
+/// [MirrorTarget] keeps errors and hangs of the target from the clients. Thread-safe.
 public final class DiskMirror implements BlockDevice {
   /// The unit of locking. A write waits at most for the copy of one region.
   public static final int REGION_BYTES = 4 << 20;
 
   private static final int PAGE_BYTES = 4096;
 
+  /// The most that one call transfers, so that a slow target shows its progress.
+  private static final int TRANSFER_BYTES = 1 << 20;
+
   private final PoolDisk disk;
   private final BlockDevice source;
   private final BlockDevice target;
   private final List<ReentrantLock> regions =
       Stream.generate(() -> new ReentrantLock(true)).limit(256).toList();
-  private volatile @Nullable IOException targetFailure;
-  private boolean isTargetRequired;
+  private final MirrorTarget guard;
+  private final Object extensionLock = new Object();
+
+  /// Until the switch is near, a crash abandons the copy, so clients need not wait for its flushes.
+  private volatile boolean flushesTarget;
 
   private interface RangeChange {
-    void apply(BlockDevice device, long offset, long lengthBytes) throws IOException;
+    void apply(long offset, long lengthBytes) throws IOException;
   }
 
-  DiskMirror(PoolDisk disk, BlockDevice source, BlockDevice target) {
+  DiskMirror(PoolDisk disk, BlockDevice source, BlockDevice target, MirrorTarget guard) {
+    this.guard = guard;
     this.disk = disk;
     this.source = source;
     this.target = target;
@@ -42,11 +50,12 @@ public final class DiskMirror implements BlockDevice {
 
   /// Copies a range within one region, and verifies it by reading the target's medium.
   ///
-  /// @param buffer of two regions
+  /// @param buffer of two regions, in an arena that is closed [after abandoned
+  ///   calls][MirrorTarget#afterAbandonedCalls]
   /// @return the bytes that are unreadable, which are recorded in the disk's error log
   /// @throws IOException if the target has failed
   public long copy(long offset, long lengthBytes, MemorySegment buffer) throws IOException {
-    requireHealthyTarget();
+    guard.requireHealthy();
     matchSize();
     return tryCopy(offset, lengthBytes, buffer, true)
         ? 0
@@ -56,22 +65,35 @@ public final class DiskMirror implements BlockDevice {
   /// Tries again to copy an unreadable range, without the page cache, whose pages may be larger
   /// than the damage.
   ///
-  /// @param buffer of two regions
+  /// @param buffer as for [#copy]
   /// @throws IOException if the target has failed
   public void retry(long offset, long lengthBytes, MemorySegment buffer) throws IOException {
     copyPages(offset, lengthBytes, buffer, false);
   }
 
-  /// Makes the copy durable. From now on a change fails unless it reaches both devices, so that
-  /// either can become the pool's.
+  /// Preallocates the whole target, in steps between which clients can write to it.
   ///
-  /// @throws IOException if the target has missed a change
-  public void requireInSync() throws IOException {
-    onTarget(BlockDevice::flush);
-    synchronized (this) {
-      requireHealthyTarget();
-      isTargetRequired = true;
+  /// @throws IOException if the target fails or lacks the space
+  public void preallocateTarget() throws IOException {
+    matchSize();
+    long sizeBytes = target.sizeBytes();
+    for (long at = 0; at < sizeBytes; at += PoolDisk.RESERVE_STEP_BYTES) {
+      long offset = at;
+      long length = Math.min(PoolDisk.RESERVE_STEP_BYTES, sizeBytes - at);
+      guard.run(Deadline.SYNC, () -> target.allocate(offset, length));
     }
+  }
+
+  /// Makes the copy durable. From now on every flush goes to both devices, so that either can
+  /// become the pool's.
+  ///
+  /// @throws IOException if the target has failed
+  public void sync() throws IOException {
+    guard.requireHealthy();
+    guard.run(Deadline.BULK, target::flush); // so that no client waits for the backlog
+    flushesTarget = true;
+    matchSize();
+    guard.run(Deadline.BULK, target::flush);
   }
 
   /// Leaves one of the devices to the disk, and closes the other.
@@ -79,7 +101,11 @@ public final class DiskMirror implements BlockDevice {
   /// @throws IOException if closing fails
   public void end(boolean usesTarget) throws IOException {
     disk.replace(usesTarget ? target : source);
-    (usesTarget ? source : target).close();
+    if (usesTarget) {
+      source.close();
+    } else {
+      guard.close(target::close);
+    }
   }
 
   BlockDevice source() {
@@ -116,7 +142,8 @@ public final class DiskMirror implements BlockDevice {
     onBoth(
         offset,
         data.byteSize(),
-        (device, at, length) -> device.write(at, data.asSlice(at - offset, length)));
+        (at, length) -> source.write(at, data.asSlice(at - offset, length)),
+        (at, length) -> writeCopy(at, data.asSlice(at - offset, length)));
   }
 
   /// Zeroes the range, by punching a hole where possible. The pool does not zero a new block that
@@ -128,30 +155,38 @@ public final class DiskMirror implements BlockDevice {
 
   @Override
   public void writeZeroes(long offset, long lengthBytes, WriteZeroesMode mode) throws IOException {
-    onBoth(offset, lengthBytes, (device, at, length) -> device.writeZeroes(at, length, mode));
+    onBoth(
+        offset,
+        lengthBytes,
+        (at, length) -> source.writeZeroes(at, length, mode),
+        (at, length) -> guard.run(Deadline.WRITE, () -> target.writeZeroes(at, length, mode)));
   }
 
   @Override
   public void allocate(long offset, long lengthBytes) throws IOException {
-    onBoth(offset, lengthBytes, BlockDevice::allocate);
+    onBoth(
+        offset,
+        lengthBytes,
+        source::allocate,
+        (at, length) -> guard.run(Deadline.WRITE, () -> target.allocate(at, length)));
   }
 
   @Override
   public void extend(long newSizeBytes) throws IOException {
     source.extend(newSizeBytes);
-    onTarget(BlockDevice::flush);
+    flushTarget();
   }
 
   @Override
   public void flush() throws IOException {
     source.flush();
-    onTarget(BlockDevice::flush);
+    flushTarget();
   }
 
   @Override
   public void close() throws IOException {
     try (source) {
-      target.close();
+      guard.close(target::close);
     }
   }
 
@@ -199,9 +234,17 @@ public final class DiskMirror implements BlockDevice {
 
   private void writeVerified(long offset, MemorySegment data, MemorySegment stored)
       throws IOException {
-    target.write(offset, data);
-
-    target.readUncached(offset, stored);
+    for (long done = 0; done < data.byteSize(); done += TRANSFER_BYTES) {
+      long at = offset + done;
+      var piece = data.asSlice(done, Math.min(TRANSFER_BYTES, data.byteSize() - done));
+      var readBack = stored.asSlice(done, piece.byteSize());
+      guard.run(
+          Deadline.SYNC,
+          () -> {
+            target.write(at, piece);
+            target.readUncached(at, readBack);
+          });
+    }
     if (data.mismatch(stored) >= 0) {
       throw new StorageException.Damaged(
           "the new disk returned other data than was written at byte %d; use another disk"
@@ -209,15 +252,19 @@ public final class DiskMirror implements BlockDevice {
     }
   }
 
-  private void onBoth(long offset, long lengthBytes, RangeChange change) throws IOException {
+  private void onBoth(long offset, long lengthBytes, RangeChange onSource, RangeChange onTarget)
+      throws IOException {
     for (long done = 0; done < lengthBytes; ) {
       long at = offset + done;
       long length = Math.min(lengthBytes - done, REGION_BYTES - at % REGION_BYTES);
       var lock = regionAt(at);
       lock.lock();
       try {
-        change.apply(source, at, length);
-        onTarget(device -> change.apply(device, at, length));
+        onSource.apply(at, length);
+        guard.repeat(() -> {
+          matchSize();
+          onTarget.apply(at, length);
+        });
       } finally {
         lock.unlock();
       }
@@ -225,34 +272,34 @@ public final class DiskMirror implements BlockDevice {
     }
   }
 
-  private void onTarget(PoolDisk.DeviceAction action) throws IOException {
-    try {
-      if (targetFailure == null) {
+  /// An abandoned write must not read the client's buffer.
+  private void writeCopy(long offset, MemorySegment data) throws IOException {
+    for (long done = 0; done < data.byteSize(); done += TRANSFER_BYTES) {
+      long at = offset + done;
+      var piece = data.asSlice(done, Math.min(TRANSFER_BYTES, data.byteSize() - done));
+      var copy = MemorySegment.ofArray(piece.toArray(ValueLayout.JAVA_BYTE));
+      guard.run(Deadline.WRITE, () -> target.write(at, copy));
+    }
+  }
+
+  private void flushTarget() throws IOException {
+    if (flushesTarget) {
+      guard.repeat(() -> {
         matchSize();
-        action.on(target);
-      }
-    } catch (IOException failure) {
-      synchronized (this) {
-        if (isTargetRequired) {
-          throw failure;
-        }
-        targetFailure = failure;
-      }
+        guard.run(Deadline.SYNC, target::flush);
+      });
     }
   }
 
   private void matchSize() throws IOException {
     if (target.sizeBytes() < source.sizeBytes()) {
-      synchronized (this) {
-        target.extend(source.sizeBytes());
-      }
-    }
-  }
-
-  private void requireHealthyTarget() throws IOException {
-    var failure = targetFailure;
-    if (failure != null) {
-      throw failure;
+      guard.run(
+          Deadline.SYNC,
+          () -> {
+            synchronized (extensionLock) {
+              target.extend(source.sizeBytes());
+            }
+          });
     }
   }
 

@@ -20,7 +20,7 @@ public final class PoolDisk implements BlockDevice {
   private static final int GATES = 64;
 
   /// XFS needs a whole step free, even where the file has no holes.
-  private static final long RESERVE_STEP_BYTES = 16 << 20;
+  static final long RESERVE_STEP_BYTES = 16 << 20;
 
   private final DiskErrorLog errors;
   private final boolean isData;
@@ -36,7 +36,7 @@ public final class PoolDisk implements BlockDevice {
     T on(BlockDevice device) throws IOException;
   }
 
-  interface DeviceAction {
+  private interface DeviceAction {
     void on(BlockDevice device) throws IOException;
   }
 
@@ -50,8 +50,8 @@ public final class PoolDisk implements BlockDevice {
   }
 
   /// Starts to repeat every change on an empty device, and takes ownership of that.
-  public DiskMirror mirrorTo(BlockDevice target) {
-    var mirror = new DiskMirror(this, device, target);
+  public DiskMirror mirrorTo(BlockDevice target, MirrorTarget guard) {
+    var mirror = new DiskMirror(this, device, target, guard);
     replace(mirror);
     return mirror;
   }

@@ -12,6 +12,8 @@ import io.lumeo.thin.disk.BadRange;
 import io.lumeo.thin.disk.DiskErrorCounts;
 import io.lumeo.thin.disk.DiskErrorLog;
 import io.lumeo.thin.disk.DiskMirror;
+import io.lumeo.thin.disk.MirrorTarget;
+import io.lumeo.thin.disk.MirrorTarget.Deadline;
 import io.lumeo.thin.disk.PoolDisk;
 import java.io.Closeable;
 import java.io.IOException;
@@ -43,6 +45,7 @@ public final class PoolMove implements Closeable {
   private final ThinVolumeManager volumes;
   private final PoolMoveRecord record;
   private final Hooks hooks;
+  private final MirrorTarget target;
   private final List<DiskMirror> mirrors = new ArrayList<>();
   private long copiedBytes;
   private long unreadableBytes;
@@ -50,8 +53,12 @@ public final class PoolMove implements Closeable {
 
   /// Lets tests inject faults.
   interface Hooks {
-    default BlockDevice wrap(BlockDevice target) {
-      return target;
+    default BlockDevice wrap(BlockDevice file) {
+      return file;
+    }
+
+    default MirrorTarget.Ticker ticker() {
+      return MirrorTarget.Ticker.SYSTEM;
     }
 
     default void afterStep() {}
@@ -71,6 +78,12 @@ public final class PoolMove implements Closeable {
     this.volumes = volumes;
     this.record = record;
     this.hooks = hooks;
+    this.target = new MirrorTarget(record.target(), hooks.ticker());
+  }
+
+  /// The target, through which the caller accesses that directory until the commit.
+  public MirrorTarget target() {
+    return target;
   }
 
   /// The files that a move creates in its target, in the order for deleting them.
@@ -87,9 +100,10 @@ public final class PoolMove implements Closeable {
   /// Copies and verifies the allocated blocks. The copy stays current afterwards.
   ///
   /// @param progress receives bytes, and may block to limit the rate
-  /// @throws IOException if the target fails, too much is unreadable, or the copy is canceled
+  /// @throws IOException if the target fails or hangs, too much is unreadable, or the copy is
+  ///   canceled
   public void copy(PoolProgressMonitor progress) throws IOException {
-    record.writeTo(record.target());
+    target.run(Deadline.BULK, () -> record.writeTo(record.target()));
     hooks.afterStep();
     var metadata = mirror(volumes.metadataFile, record.stagedMetadata(), true);
     var data =
@@ -131,14 +145,18 @@ public final class PoolMove implements Closeable {
   /// @throws IOException if the pool stays where it was
   public void commit() throws IOException {
     for (var mirror : mirrors) {
-      mirror.requireInSync();
+      mirror.sync();
     }
     volumes.log.suspend();
     var files = PoolFiles.in(record.target());
     try (var _ = volumes.registry.lock()) {
       var catalog = volumes.catalog.compacted(files.catalog(), List.of());
-      VolumeCatalog.replaceFile(files.catalog(), catalog).close();
-      VolumeCatalog.syncDirectory(files.catalog());
+      target.run(
+          Deadline.SYNC,
+          () -> {
+            VolumeCatalog.replaceFile(files.catalog(), catalog).close();
+            VolumeCatalog.syncDirectory(files.catalog());
+          });
       hooks.afterStep();
       var kept =
           hasUnreadableMetadata()
@@ -148,7 +166,7 @@ public final class PoolMove implements Closeable {
                   0,
                   "metadata was unreadable on the previous disk, so the pool needs a check")
               : DiskErrorCounts.NONE;
-      volumes.damage().errors().moveTo(files.errorLog(), kept, this::switchNames);
+      volumes.damage().errors().moveTo(files.errorLog(), target, kept, this::switchNames);
       volumes.files = files;
       attempt("close the old catalog", () -> volumes.catalog.moveTo(files.catalog()));
     }
@@ -175,6 +193,7 @@ public final class PoolMove implements Closeable {
   private void switchNames() throws IOException {
     attempt("record the move on the old disk", () -> record.writeTo(record.source()));
     hooks.afterStep();
+    target.require();
     boolean isRetired = attempt("retire the old pool", record::retireSource);
     hooks.afterStep();
     boolean isInstalled = attempt("rename the new metadata", record::installMetadata);
@@ -202,11 +221,12 @@ public final class PoolMove implements Closeable {
   }
 
   private DiskMirror mirror(PoolDisk disk, Path path, boolean preallocates) throws IOException {
-    var file = FileDevice.createForOverwrites(path, disk.sizeBytes());
-    mirrors.add(disk.mirrorTo(hooks.wrap(file)));
-    file.lockExclusively();
+    var file =
+        target.query(Deadline.BULK, () -> FileDevice.createForOverwrites(path, disk.sizeBytes()));
+    mirrors.add(disk.mirrorTo(hooks.wrap(file), target));
+    target.run(Deadline.BULK, file::lockExclusively);
     if (preallocates) {
-      file.allocate(0, file.sizeBytes());
+      mirrors.getLast().preallocateTarget();
     }
     hooks.afterStep();
     return mirrors.getLast();
@@ -222,7 +242,8 @@ public final class PoolMove implements Closeable {
       throws IOException {
     long sizeBytes = usesSpaceMap ? volumes.status().dataTotalBytes() : mirror.sizeBytes();
     var pending = new ArrayDeque<PendingCopy>();
-    try (var arena = Arena.ofShared();
+    var arena = Arena.ofShared();
+    try (Closeable _ = () -> target.afterAbandonedCalls(arena::close);
         var copiers = Executors.newFixedThreadPool(COPIERS)) {
       for (long at = 0; at < sizeBytes; at += DiskMirror.REGION_BYTES) {
         long end = Math.min(sizeBytes, at + DiskMirror.REGION_BYTES);
@@ -246,7 +267,8 @@ public final class PoolMove implements Closeable {
 
   /// The disk may only have been offline for a moment.
   private void retryUnreadable(DiskMirror data, PoolProgressMonitor progress) throws IOException {
-    try (var arena = Arena.ofConfined()) {
+    var arena = Arena.ofShared();
+    try (Closeable _ = () -> target.afterAbandonedCalls(arena::close)) {
       var buffer = arena.allocate(2L * DiskMirror.REGION_BYTES, 4096);
       for (var range : volumes.damage().errors().rangesIn(0, Long.MAX_VALUE)) {
         if (range.state() == BadRange.State.UNCOPIED) {

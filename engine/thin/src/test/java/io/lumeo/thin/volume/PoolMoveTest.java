@@ -1,6 +1,7 @@
 package io.lumeo.thin.volume;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.BlockDevice;
@@ -12,9 +13,12 @@ import io.lumeo.thin.PoolClock;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.disk.DiskErrorCounts;
+import io.lumeo.thin.disk.MirrorTarget;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,6 +31,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
@@ -60,6 +65,42 @@ class PoolMoveTest {
 
   private interface Fault {
     void after(String operation, Object[] arguments) throws IOException;
+  }
+
+  /// Blocks one kind of operation on the target. Time passes only once it blocks.
+  private static class Hang implements PoolMove.Hooks {
+    final CompletableFuture<MemorySegment> buffer = new CompletableFuture<>();
+    final CompletableFuture<Boolean> end = new CompletableFuture<>();
+    volatile boolean isArmed;
+    private final String operation;
+
+    Hang(String operation) {
+      this.operation = operation;
+    }
+
+    @Override
+    public BlockDevice wrap(BlockDevice device) {
+      return faulty(
+          device,
+          (name, arguments) -> {
+            if (isArmed && name.equals(operation)) {
+              buffer.complete(
+                  arguments != null && arguments[1] instanceof MemorySegment segment
+                      ? segment
+                      : MemorySegment.ofArray(new byte[0]));
+              end.join();
+            }
+          });
+    }
+
+    @Override
+    public MirrorTarget.Ticker ticker() {
+      return call -> {
+        while (!call.isDone() && !buffer.isDone()) {
+          MirrorTarget.Ticker.SYSTEM.await(call);
+        }
+      };
+    }
   }
 
   @BeforeEach
@@ -202,6 +243,80 @@ class PoolMoveTest {
     }
 
     expectOnlyPoolIn(source);
+  }
+
+  @Test
+  void aHangingTargetFailsTheMoveButNoClient() throws IOException {
+    var hang = new Hang("write");
+    try (var move = new PoolMove(pool, new PoolMoveRecord("1", source, target), hang)) {
+      move.copy(PoolProgressMonitor.NONE);
+      hang.isArmed = true;
+      try (var arena = Arena.ofConfined();
+          var device = pool.open("v")) {
+        var buffer = arena.allocate(BLOCK).fill((byte) 5);
+        device.write(0, buffer);
+        device.flush();
+        buffer.fill((byte) 6);
+      }
+      Arrays.fill(content("v"), 0, BLOCK, (byte) 5);
+      assertThatThrownBy(move::commit).hasMessageContaining(target + ": it does not answer");
+    }
+    assertThatThrownBy(() -> move(new PoolMove.Hooks() {}, PoolProgressMonitor.NONE))
+        .as("an abandoned call could damage a new copy")
+        .hasMessageContaining("does not answer");
+
+    expectOnlyPoolIn(source);
+    assertThat(hang.buffer.join().toArray(ValueLayout.JAVA_BYTE)).containsOnly(5);
+    hang.end.complete(true);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"allocate", "write", "readUncached", "flush"})
+  void aTargetThatHangsUnderTheMoveItselfFailsIt(String operation) throws IOException {
+    var hang = new Hang(operation);
+    hang.isArmed = true;
+
+    assertThatThrownBy(() -> move(hang, PoolProgressMonitor.NONE))
+        .hasMessageContaining("does not answer");
+
+    write(0, BLOCK, new Random(1));
+    expectOnlyPoolIn(source);
+    hang.buffer.join().fill((byte) 0); // an abandoned call still has its buffer
+    hang.end.complete(true);
+  }
+
+  @Test
+  void thePoolClosesWhileItsTargetHangs() throws IOException {
+    var hang = new Hang("close");
+    try (var move = new PoolMove(pool, new PoolMoveRecord("1", source, target), hang)) {
+      move.copy(PoolProgressMonitor.NONE);
+      hang.isArmed = true;
+      expectOnlyPoolIn(source);
+    } finally {
+      hang.end.complete(true);
+    }
+  }
+
+  /// Once the copy is flushed, a client's flush that misses it must prevent the switch.
+  @Test
+  void aTargetThatHangsJustBeforeTheSwitchPreventsIt() throws IOException {
+    var steps = new AtomicInteger();
+    var hang =
+        new Hang("flush") {
+          @Override
+          public void afterStep() {
+            if (steps.incrementAndGet() == 6) {
+              isArmed = true;
+              assertThatCode(pool.dataFile::flush).doesNotThrowAnyException();
+            }
+          }
+        };
+
+    assertThatThrownBy(() -> move(hang, PoolProgressMonitor.NONE))
+        .hasMessageContaining("does not answer");
+
+    expectOnlyPoolIn(source);
+    hang.end.complete(true);
   }
 
   @Test

@@ -9,6 +9,8 @@ import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.config.PoolConfigFiles;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.StateFingerprint;
+import io.lumeo.thin.disk.MirrorTarget;
+import io.lumeo.thin.disk.MirrorTarget.Deadline;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.PoolMove;
 import io.lumeo.thin.volume.PoolMoveRecord;
@@ -68,18 +70,15 @@ public final class PoolDirectoryMove implements Closeable {
           "the pool's files are not in its directory %s; move their devices instead, such as with pvmove"
               .formatted(source));
     }
-    for (var path : List.of(source, target)) {
-      try (var directory = TrustedDirectory.openOrCreate(path)) {
-        directory.requireOwnedByCaller();
-      }
-    }
-    record =
-        new PoolMoveRecord(UUID.randomUUID().toString(), source.toRealPath(), target.toRealPath());
-    checkTarget(record.source(), record.target());
-    requireReadable(otherFiles(record.source()));
-    copyPermissions();
-    deleteCopy();
+    var realTarget =
+        new MirrorTarget(target, MirrorTarget.Ticker.SYSTEM)
+            .query(Deadline.BULK, () -> ownedRealPath(target));
+    record = new PoolMoveRecord(UUID.randomUUID().toString(), ownedRealPath(source), realTarget);
     pool = new PoolMove(volumes, record);
+    onTarget(() -> checkTarget(record.source(), record.target()));
+    requireReadable(otherFiles(record.source()));
+    onTarget(this::copyPermissions);
+    deleteCopy();
   }
 
   /// The real path of the new directory.
@@ -113,19 +112,23 @@ public final class PoolDirectoryMove implements Closeable {
   public void copyFiles() throws IOException {
     var source = record.source();
     for (var file : otherFiles(source)) {
-      var copy =
-          Files.copy(
-              file,
-              target().resolve(source.relativize(file)),
-              StandardCopyOption.COPY_ATTRIBUTES,
-              LinkOption.NOFOLLOW_LINKS);
-      if (Files.isRegularFile(copy, LinkOption.NOFOLLOW_LINKS)) {
-        try (var channel = FileChannel.open(copy)) {
-          channel.force(true);
-        }
-      }
-      VolumeCatalog.syncDirectory(copy);
+      onTarget(() -> copyFile(file, target().resolve(source.relativize(file))));
     }
+    onTarget(this::updatePaths);
+  }
+
+  private static void copyFile(Path file, Path copy) throws IOException {
+    Files.copy(file, copy, StandardCopyOption.COPY_ATTRIBUTES, LinkOption.NOFOLLOW_LINKS);
+    if (Files.isRegularFile(copy, LinkOption.NOFOLLOW_LINKS)) {
+      try (var channel = FileChannel.open(copy)) {
+        channel.force(true);
+      }
+    }
+    VolumeCatalog.syncDirectory(copy);
+  }
+
+  private void updatePaths() throws IOException {
+    var source = record.source();
     var configuration = target().resolve(PoolConfigFiles.FILE);
     var sources = PoolConfigFiles.afterMove(new ConfigurationFile(configuration), source, target());
     if (sources.isPresent()) {
@@ -162,9 +165,21 @@ public final class PoolDirectoryMove implements Closeable {
   @Override
   public void close() throws IOException {
     pool.close();
-    if (!pool.isCommitted()) {
+    // The next move deletes what stays on a target that does not answer.
+    if (!pool.isCommitted() && !pool.target().isUnresponsive()) {
       deleteCopy();
     }
+  }
+
+  private void onTarget(MirrorTarget.TargetAction action) throws IOException {
+    pool.target().run(Deadline.BULK, action);
+  }
+
+  private static Path ownedRealPath(Path path) throws IOException {
+    try (var directory = TrustedDirectory.openOrCreate(path)) {
+      directory.requireOwnedByCaller();
+    }
+    return path.toRealPath();
   }
 
   /// Checks two real paths. The target need not exist.
@@ -275,19 +290,21 @@ public final class PoolDirectoryMove implements Closeable {
 
   /// Keeps what somebody else has put into the target: whatever the source has no namesake of.
   private void deleteCopy() throws IOException {
-    for (var file : otherFiles(target()).reversed()) {
+    for (var file : pool.target().query(Deadline.BULK, () -> otherFiles(target())).reversed()) {
       var name = target().relativize(file);
       boolean isOurs =
           name.startsWith(PoolConfigFiles.STATE)
               || Files.exists(record.source().resolve(name), LinkOption.NOFOLLOW_LINKS);
-      if (isOurs
-          && (!Files.isDirectory(file, LinkOption.NOFOLLOW_LINKS) || entries(file).isEmpty())) {
-        Files.delete(file);
-      }
+      onTarget(() -> {
+        if (isOurs
+            && (!Files.isDirectory(file, LinkOption.NOFOLLOW_LINKS) || entries(file).isEmpty())) {
+          Files.delete(file);
+        }
+      });
     }
 
     for (var file : PoolMove.filesOf(record)) {
-      Files.deleteIfExists(file);
+      onTarget(() -> Files.deleteIfExists(file));
     }
   }
 }
