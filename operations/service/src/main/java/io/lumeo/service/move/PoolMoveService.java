@@ -218,8 +218,10 @@ public record PoolMoveService(LocalServiceContext context) {
     }
 
     var pool = inventory.pools().getFirst();
+    boolean isReserved =
+        pool.options() != null && Boolean.TRUE.equals(pool.options().reserveSpace());
     long bytes =
-        pool.data().usedBytes()
+        (isReserved ? pool.data().sizeBytes() : pool.data().usedBytes())
             + Objects.requireNonNull(pool.metadata()).sizeBytes()
             + PoolDirectoryMove.otherFiles(source).stream()
                 .mapToLong(file -> file.toFile().length())
