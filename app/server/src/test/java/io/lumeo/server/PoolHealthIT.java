@@ -12,6 +12,7 @@ import io.lumeo.service.environment.ProcessEnvironment;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.RecordCopy;
 import io.lumeo.testing.rig.SmallTmpfs;
+import io.lumeo.testing.rig.TestMountCleaner;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.net.InetAddress;
@@ -119,6 +120,72 @@ class PoolHealthIT {
   }
 
   @Test
+  void spaceIsReservedThroughTheCommandLineAndTheApi() throws Exception {
+    try (var disk = SmallTmpfs.mount(directory, 128)) {
+      lumeo("pool create --data-size 32M --reserve-space");
+      assertThat(allocatedMib()).isEqualTo(32);
+      lumeo("volume create v 16M");
+      try (var server = new Server("")) {
+        lumeo("pool set --reserve-space false");
+        assertThat(server.pool().reserveSpace()).isFalse();
+        lumeo("pool extend --data-size 48M");
+        assertThat(allocatedMib()).isEqualTo(32);
+
+        server.poll();
+        var system = server.api.list("/systems").getFirst().get("name");
+        server.api.ask(
+            "PATCH", "/systems/%s/pools/pool".formatted(system), "{\"reserveSpace\": true}");
+        assertThat(server.pool().reserveSpace()).isTrue();
+        assertThat(allocatedMib()).isEqualTo(48);
+
+        disk.fill();
+        server.write("v", 0, 16);
+        disk.free();
+      }
+    }
+  }
+
+  @Test
+  void moveOfAReservedPoolNeedsItsWholeSize() throws Exception {
+    try (var _ = SmallTmpfs.mount(directory, 128);
+        var _ = SmallTmpfs.mount(images, 32)) {
+      var move = "pool move %s --dry-run".formatted(images.resolve("new"));
+      lumeo("pool create --data-size 64M --meta-size 4M");
+      assertThat(flatOutput(move, directory)).contains("would move");
+      lumeo("pool set --reserve-space");
+      assertThat(flatOutput(move, directory)).contains("the pool needs 68");
+    }
+  }
+
+  @Test
+  void copyOnWritePoolIsReportedUntilItIsMoved() throws Exception {
+    var script =
+        """
+        truncate -s 300M image; mkfs.btrfs -q image
+        device=$(losetup --find --show image); trap 'losetup -d $device' EXIT
+        mount $device %s
+        """
+            .formatted(directory);
+    ExternalTool.named("env").run("-C", images, "sh", "-ec", script).expectSuccess();
+    try {
+      var old = Files.createDirectory(directory.resolve("old"));
+      Files.write(old.resolve("pool.data"), new byte[8 * MIB]);
+      assertThat(LumeoInProcess.run("pool create --dir DIR", old).exitCode()).isZero();
+
+      assertThat(flatOutput("doctor", old)).contains("copy-on-write", "lumeo pool move");
+      assertThat(flatOutput("pool set --reserve-space", old))
+          .contains("copy-on-write", "lumeo pool move");
+
+      var moved = directory.resolve("new");
+      flatOutput("pool move " + moved, old);
+      assertThat(moved.resolve("pool.meta")).exists();
+      assertThat(flatOutput("doctor", moved)).doesNotContain("copy-on-write");
+    } finally {
+      TestMountCleaner.unmount(directory);
+    }
+  }
+
+  @Test
   void autoExtendedPoolAlertsOnlyWhenItCannotGrow() throws Exception {
     lumeo("pool create --data-size 16M --meta-size 1M");
     lumeo("volume create v 1G");
@@ -196,6 +263,15 @@ class PoolHealthIT {
           });
       assertThat(server.api.metrics()).containsPattern("lumeo_volume_write_iops.*lv=\"slow\"");
     }
+  }
+
+  private long allocatedMib() {
+    var blocks = ExternalTool.named("stat").run("-c", "%b", directory.resolve("pool.data"));
+    return Long.parseLong(blocks.stdout().strip()) * 512 / MIB;
+  }
+
+  private static String flatOutput(String command, Path pool) {
+    return LumeoInProcess.run(command + " --dir DIR", pool).output().replaceAll("\\s+", " ");
   }
 
   private String doctor() {

@@ -152,5 +152,7 @@ public interface BlockDevice extends Closeable {
   /// @param device the file system's device number
   /// @param freeBytes the space that is available without privileges
   /// @param allocatedBytes the space that the file occupies; less than its size if it is sparse
-  record HostSpace(long device, long sizeBytes, long freeBytes, long allocatedBytes) {}
+  /// @param copyOnWrite whether Btrfs needs new space for each overwrite of the file
+  record HostSpace(
+      long device, long sizeBytes, long freeBytes, long allocatedBytes, boolean copyOnWrite) {}
 }

@@ -288,7 +288,11 @@ class NativeFileHandle {
           ? Optional.empty()
           : Optional.of(
               new BlockDevice.HostSpace(
-                  device(), sizeBytes, file.getUsableSpace(), allocatedBytes));
+                  device(),
+                  sizeBytes,
+                  file.getUsableSpace(),
+                  allocatedBytes,
+                  LinuxSyscalls.isCopyOnWrite(fd)));
     } finally {
       end();
     }

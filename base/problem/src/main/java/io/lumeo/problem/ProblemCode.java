@@ -160,6 +160,9 @@ public enum ProblemCode {
   // Only the doctor reads the LVM configuration of a host that mounts volumes.
   LVM_SCANS_VOLUMES(Category.DOCTOR, WARNING, null),
 
+  // Not an alert, because an administrator may have chosen it for the checksums of Btrfs.
+  POOL_COPY_ON_WRITE(Category.DOCTOR, WARNING, null),
+
   // Cluster status, each with the alert that it raises.
   QUORUM_LOST(CRITICAL, NO_QUORUM),
   ROLLBACK_DETECTED(CRITICAL, MASTERS_ROLLED_BACK),

@@ -227,7 +227,11 @@ public class PoolHandle implements Closeable {
   /// free space, and copy-on-write defeats preallocation.
   private static BlockDevice.HostSpace exhausted(BlockDevice.HostSpace disk, long usedBytes) {
     return new BlockDevice.HostSpace(
-        disk.device(), disk.sizeBytes(), 0, Math.min(disk.allocatedBytes(), usedBytes));
+        disk.device(),
+        disk.sizeBytes(),
+        0,
+        Math.min(disk.allocatedBytes(), usedBytes),
+        disk.copyOnWrite());
   }
 
   private static BackingFile backingFile(Path path, BlockDevice.HostSpace disk, long maximumBytes) {
@@ -237,7 +241,8 @@ public class PoolHandle implements Closeable {
         Math.min(disk.sizeBytes(), MAX_DISK_BYTES),
         Math.min(disk.freeBytes(), MAX_DISK_BYTES),
         disk.allocatedBytes(),
-        Math.min(maximumBytes, MAX_DISK_BYTES));
+        Math.min(maximumBytes, MAX_DISK_BYTES),
+        disk.copyOnWrite());
   }
 
   /// The caller may have another working directory. The last component is not resolved, so a device

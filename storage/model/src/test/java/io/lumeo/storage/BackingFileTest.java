@@ -29,7 +29,7 @@ class BackingFileTest {
   })
   void capacityCountsTheDiskAndAutoExtend(
       String name, long diskFree, long allocated, long maximum, long capacity, boolean isLimited) {
-    var file = new BackingFile(name, "1", 1000, diskFree, allocated, maximum);
+    var file = new BackingFile(name, "1", 1000, diskFree, allocated, maximum, false);
     var usage = new SpaceUsage(100, 10);
     assertThat(file.capacity(usage)).isEqualTo(new SpaceUsage(capacity, 10));
     assertThat(file.isLimitedByDisk(usage)).isEqualTo(isLimited);
@@ -84,7 +84,7 @@ class BackingFileTest {
             data,
             null,
             HealthStatus.ok(),
-            new BackingFile("/pool.data", disk, 500, 30, 100, 0),
+            new BackingFile("/pool.data", disk, 500, 30, 100, 0, false),
             null);
     return new Inventory(
         "here", Instant.EPOCH, List.of(sample.applyTo(pool)), List.of(), List.of(), List.of());

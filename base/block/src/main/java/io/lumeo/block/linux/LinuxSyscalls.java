@@ -55,6 +55,7 @@ public final class LinuxSyscalls {
   private static final long FS_IOC_GETFLAGS = 0x8008_6601L;
   private static final long FS_IOC_SETFLAGS = 0x4008_6602L;
   private static final int FS_NOCOW_FL = 0x80_0000;
+  private static final long STATFS_BYTES = 120;
 
   private static final int RWF_DSYNC = 2;
   private static final int RWF_NOWAIT = 8;
@@ -205,6 +206,18 @@ public final class LinuxSyscalls {
       return result < 0
           ? result
           : call(find("ioctl"), descriptor, FS_IOC_SETFLAGS, flags.address(), 0);
+    }
+  }
+
+  /// Whether a file is on Btrfs and lacks `FS_NOCOW_FL`; false if that cannot be determined.
+  public static boolean isCopyOnWrite(int descriptor) {
+    try (var arena = Arena.ofConfined()) {
+      var statfs = arena.allocate(STATFS_BYTES, Long.BYTES);
+      var flags = arena.allocate(JAVA_LONG);
+      return call(find("fstatfs"), descriptor, statfs.address(), 0, 0) >= 0
+          && (int) statfs.get(JAVA_LONG, 0) == PageCacheIdentity.BTRFS
+          && call(find("ioctl"), descriptor, FS_IOC_GETFLAGS, flags.address(), 0) >= 0
+          && (flags.get(JAVA_INT, 0) & FS_NOCOW_FL) == 0;
     }
   }
 

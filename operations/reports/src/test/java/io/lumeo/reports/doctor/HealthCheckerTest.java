@@ -243,7 +243,7 @@ class HealthCheckerTest {
                 host.pool(it ->
                     RecordCopy.of(it)
                         .set(Pool::dataFile)
-                        .to(new BackingFile("/p.data", "1", 1L << 40, 3 << 20, 0, 0))
+                        .to(new BackingFile("/p.data", "1", 1L << 40, 3 << 20, 0, 0, false))
                         .build()),
             "/p.data has only 3 MiB free"),
         row(

@@ -20,6 +20,8 @@ import io.lumeo.service.policy.BackupHealthCheck;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.IoExceptionMapper;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.health.ProblemCollector;
+import io.lumeo.storage.health.RemedyAdvisor;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -183,6 +185,7 @@ public record DoctorService(ServiceContext context) {
                 host.advisor(inventory, options),
                 rules));
     var problems = new ArrayList<>(report.problems());
+    problems.addAll(copyOnWritePools(host.advisor(inventory, options)));
     if (configuration.isPresent()) {
       for (var problem : new BackupHealthCheck(context).examine(configuration.get(), inventory)) {
         problems.add(
@@ -202,6 +205,26 @@ public record DoctorService(ServiceContext context) {
     }
     problems.sort(Comparator.comparing(Problem::severity).reversed());
     return new HealthCheckReport(report.system(), report.takenAt(), problems, report.gauges());
+  }
+
+  private static List<Problem> copyOnWritePools(RemedyAdvisor advisor) {
+    var problems = new ProblemCollector(advisor.inventory());
+    var move =
+        RemedyAction.MOVE_POOL
+            .of("DIRECTORY")
+            .withInstruction(
+                "Convert the pool by moving it, to the same disk or another: {command}");
+    for (var pool : advisor.inventory().pools()) {
+      var file = pool.dataFile();
+      if (file != null && file.needsSpaceToOverwrite()) {
+        problems.add(
+            ProblemCode.POOL_COPY_ON_WRITE,
+            pool,
+            "%s is copy-on-write on Btrfs".formatted(file.path()),
+            List.of(advisor.targeted(move)));
+      }
+    }
+    return problems.result().problems();
   }
 
   /// Accounts for the pools that the configuration's growth rules extend.

@@ -60,9 +60,12 @@ public record PoolService(ServiceContext context) {
     return ChangeRunner.run(
         context,
         pool.system(),
-        names ->
-            ChangeSet.of(settings.options(thinPool(names, pool).uuid()).toPortableChanges())
-                .withSummary(summary));
+        names -> {
+          var found = thinPool(names, pool);
+          warnIfReservationIsIneffective(found, settings);
+          return ChangeSet.of(settings.options(found.uuid()).toPortableChanges())
+              .withSummary(summary);
+        });
   }
 
   /// Configures auto-extend for a thin pool.
@@ -160,6 +163,17 @@ public record PoolService(ServiceContext context) {
         .withSummary(
             "pool extended to %s of data%s"
                 .formatted(HumanFormat.flooredBytes(dataBytes), andMetadata));
+  }
+
+  private void warnIfReservationIsIneffective(Pool pool, PoolUpdateRequest settings) {
+    var file = pool.dataFile();
+    if (Boolean.TRUE.equals(settings.reserveSpace())
+        && file != null
+        && file.needsSpaceToOverwrite()) {
+      context.warn(
+          "%s is copy-on-write, so reserved space does not protect its writes; convert it with '%s'"
+              .formatted(file.path(), RemedyAction.MOVE_POOL.of("DIRECTORY").command()));
+    }
   }
 
   private static Change autoExtendChange(
