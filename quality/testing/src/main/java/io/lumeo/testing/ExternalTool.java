@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
@@ -26,6 +27,7 @@ import java.util.stream.Stream;
 /// ```
 public final class ExternalTool {
   private static final int OUTPUT_LIMIT_BYTES = 64 << 20;
+  private static final Duration KILL_TIMEOUT = Duration.ofSeconds(10);
   private static final Path PACKAGES = Path.of("quality", "rig", "packages.txt");
 
   /// Debian keeps the administrator's programs out of an ordinary user's path.
@@ -78,10 +80,9 @@ public final class ExternalTool {
       var stderr = CompletableFuture.supplyAsync(() -> drain(process.getErrorStream()), readers);
       boolean ended = process.waitFor(deadline.toNanos(), NANOSECONDS);
       if (!ended) {
-        process.descendants().forEach(ProcessHandle::destroyForcibly);
         // Process.destroyForcibly would also close the output and lose its tail, the most useful
         // part.
-        process.toHandle().destroyForcibly();
+        killTree(process.toHandle());
         process.waitFor();
       }
       var result = new Result(line, process.exitValue(), stdout.get(), stderr.get());
@@ -97,6 +98,20 @@ public final class ExternalTool {
       Thread.currentThread().interrupt();
       throw new AssertionError("interrupted while running " + line, interrupted);
     }
+  }
+
+  /// Kills the root last, because it may hold a mount namespace. The last process of a namespace
+  /// unmounts its file systems, and a FUSE daemon that does so waits for itself, unkillably.
+  static void killTree(ProcessHandle root) {
+    var descendants = root.descendants().toList();
+    descendants.forEach(ProcessHandle::destroyForcibly);
+    long endNanos = System.nanoTime() + KILL_TIMEOUT.toNanos();
+    while (descendants.stream().anyMatch(ProcessHandle::isAlive)
+        && System.nanoTime() - endNanos < 0) {
+      LockSupport.parkNanos(Background.LOOK_AGAIN.toNanos());
+    }
+    root.descendants().forEach(ProcessHandle::destroyForcibly); // those started meanwhile
+    root.destroyForcibly();
   }
 
   /// Starts the program in the background. It runs until it exits or is closed.

@@ -3,8 +3,12 @@ package io.lumeo.testing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class ExternalToolTest {
@@ -29,6 +33,31 @@ class ExternalToolTest {
             ExternalTool.of(List.of("sleep")).within(Duration.ofMillis(50)).run(Integer.MAX_VALUE))
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining("not done after PT0.05S");
+  }
+
+  @Test
+  void rootIsKilledAfterItsDescendantsHaveEnded() {
+    var events = new ArrayList<String>();
+    ExternalTool.killTree(
+        slowToDie("root", List.of(slowToDie("child", List.of(), events)), events));
+    assertThat(events).containsSubsequence("kill child", "child has ended", "kill root");
+  }
+
+  /// A process that is seen alive three times.
+  private static ProcessHandle slowToDie(
+      String name, List<ProcessHandle> descendants, List<String> events) {
+    var polls = new AtomicInteger();
+    InvocationHandler handler =
+        (_, method, _) ->
+            switch (method.getName()) {
+              case "descendants" -> descendants.stream();
+              case "destroyForcibly" -> events.add("kill " + name);
+              case "isAlive" -> polls.incrementAndGet() <= 3 || !events.add(name + " has ended");
+              default -> throw new UnsupportedOperationException(method.getName());
+            };
+    return (ProcessHandle)
+        Proxy.newProxyInstance(
+            ExternalToolTest.class.getClassLoader(), new Class<?>[] {ProcessHandle.class}, handler);
   }
 
   @Test
