@@ -54,6 +54,13 @@ class BuiltInAlertRulesTest {
   }
 
   @Test
+  void swapOnAVolumeIsCriticalAtOnce() {
+    var labels = Map.of("host", "db1", "code", "swap-on-volume", "object", "data");
+    var harness = new EvaluatorHarness().evaluate(MetricSample.of("lumeo_problem", labels, 1));
+    assertThat(harness.notifications()).containsExactly("FIRING critical SwapOnVolume");
+  }
+
+  @Test
   void stoppedFillingShowsNoTimeToFull() {
     var labels = new TreeMap<>(Map.of("host", "db1", "vg", "vg0", "pool", "thin"));
     var alert =
