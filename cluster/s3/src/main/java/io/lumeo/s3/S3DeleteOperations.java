@@ -9,14 +9,23 @@ import io.lumeo.cluster.protocol.files.S3ObjectMetadata;
 import io.lumeo.http.UserRole;
 import io.lumeo.s3.S3Exception.Code;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.stream.Collectors;
-import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 
 /// Implements the S3 delete operations. Only administrators can delete versions, so a stolen
@@ -24,12 +33,13 @@ import org.jspecify.annotations.Nullable;
 final class S3DeleteOperations {
   private static final int MAX_OBJECTS = 1000;
 
-  /// The masters commit concurrent changes together.
+  /// For all requests together. The masters commit concurrent changes in one batch.
   private static final int CONCURRENT_KEYS = 100;
 
   private final VersionedFileStore files;
   private final BucketManager buckets;
   private final ObjectVersionResolver versions;
+  private final ExecutorService threads = newThreadPool();
 
   /// An object or version to delete.
   ///
@@ -112,17 +122,56 @@ final class S3DeleteOperations {
                     object.text("LastModifiedTime").orElse(null)))
             .collect(
                 Collectors.groupingBy(DeleteTarget::key, LinkedHashMap::new, Collectors.toList()));
-    try {
-      byKey.values().stream()
-          .gather(
-              Gatherers.mapConcurrent(
-                  CONCURRENT_KEYS, targets -> deleteInOrder(call, targets, versioning, quiet)))
-          .flatMap(List::stream)
-          .forEach(result::add);
-    } catch (UncheckedIOException e) {
-      throw e.getCause();
-    }
+    deleteConcurrently(byKey.values(), targets -> deleteInOrder(call, targets, versioning, quiet))
+        .forEach(result::add);
     return S3Response.of(result);
+  }
+
+  /// Returns the entries of all keys in their order. After a failure no further key is begun.
+  private List<XmlBuilder> deleteConcurrently(
+      Collection<List<DeleteTarget>> keys, Function<List<DeleteTarget>, List<XmlBuilder>> delete)
+      throws IOException {
+    var hasFailed = new AtomicBoolean();
+    var tasks = new ArrayList<Callable<List<XmlBuilder>>>();
+    for (var targets : keys) {
+      tasks.add(() -> {
+        try {
+          return hasFailed.get() ? List.of() : delete.apply(targets);
+        } catch (RuntimeException e) {
+          hasFailed.set(true);
+          throw e;
+        }
+      });
+    }
+    try {
+      var entries = new ArrayList<XmlBuilder>();
+      for (var task : threads.invokeAll(tasks)) {
+        entries.addAll(task.get());
+      }
+      return entries;
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof UncheckedIOException failure) {
+        throw failure.getCause();
+      }
+      throw new IllegalStateException("cannot delete the objects", e);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted while deleting objects");
+    }
+  }
+
+  /// The threads end when they are idle, so the pool needs no shutdown.
+  private static ExecutorService newThreadPool() {
+    var pool =
+        new ThreadPoolExecutor(
+            CONCURRENT_KEYS,
+            CONCURRENT_KEYS,
+            10,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            Thread.ofPlatform().daemon().name("s3-delete").factory());
+    pool.allowCoreThreadTimeOut(true);
+    return pool;
   }
 
   /// Returns the entries of the response.

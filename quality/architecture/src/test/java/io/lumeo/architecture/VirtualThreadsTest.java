@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 @Slow
 class VirtualThreadsTest {
   private static final Set<String> FACTORIES =
-      Set.of("ofVirtual", "startVirtualThread", "newVirtualThreadPerTaskExecutor");
+      Set.of("ofVirtual", "startVirtualThread", "newVirtualThreadPerTaskExecutor", "mapConcurrent");
 
   @Test
   void theProductCreatesNoVirtualThreads() {
