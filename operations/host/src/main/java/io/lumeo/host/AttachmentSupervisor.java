@@ -12,6 +12,8 @@ import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +23,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -41,19 +44,27 @@ final class AttachmentSupervisor implements Closeable {
   /// Longer than a command waits for the other hosts of a group.
   private static final Duration FREEZE_TIMEOUT = Duration.ofSeconds(45);
 
+  /// A check that has run for this long is reported as stuck.
+  private static final Duration CHECK_TIMEOUT = ComponentSupervisor.Timing.DEFAULT.timeout();
+
+  /// The check that may also hold a freeze.
+  private static final String FOLLOW = "follow";
+
   private interface Check {
     void run() throws IOException;
   }
 
   /// The progress of one attachment's checks, by their names.
   private static final class CheckState {
-    final Set<String> running = ConcurrentHashMap.newKeySet();
+    /// The tick at which each running check began.
+    final Map<String, Long> running = new ConcurrentHashMap<>();
+
     final Map<String, Problem> faults = new ConcurrentHashMap<>();
 
     /// Whether its connection may be dead. The kernel cannot be asked, and reports that only once.
     final AtomicBoolean needsConnection = new AtomicBoolean(true);
 
-    long ticks;
+    final AtomicLong ticks = new AtomicLong();
     volatile long grownToBytes;
     volatile boolean isDisconnected;
   }
@@ -113,17 +124,18 @@ final class AttachmentSupervisor implements Closeable {
             state,
             LONG_PERIOD_TICKS,
             "release",
-            state.ticks < RELEASE_TICKS
+            state.ticks.get() < RELEASE_TICKS
                 ? () -> devices.releaseAtServer(attachment)
                 : () -> devices.forgetUnreleased(attachment)));
     checkLinks(byBackend);
     return !states.isEmpty() || !unreleasedStates.isEmpty();
   }
 
-  /// The checks that failed last time, for [ComponentSupervisor#watch]. Any thread may call it.
+  /// The checks that are stuck or failed last time, for [ComponentSupervisor#watch]. Any thread may
+  /// call it.
   List<Problem> faults() {
-    return Stream.concat(states.values().stream(), unreleasedStates.values().stream())
-        .flatMap(state -> state.faults.values().stream())
+    return Stream.concat(states.entrySet().stream(), unreleasedStates.entrySet().stream())
+        .flatMap(entry -> faultsOf(entry.getKey(), entry.getValue()).stream())
         .toList();
   }
 
@@ -132,6 +144,25 @@ final class AttachmentSupervisor implements Closeable {
     try (var _ = links) {
       links = null;
     }
+  }
+
+  private static Collection<Problem> faultsOf(Attachment attachment, CheckState state) {
+    var faults = new HashMap<>(state.faults);
+    state.running.forEach((verb, began) -> {
+      var timeout = verb.equals(FOLLOW) ? CHECK_TIMEOUT.plus(FREEZE_TIMEOUT) : CHECK_TIMEOUT;
+      if (state.ticks.get() - began > timeout.dividedBy(INTERVAL)) {
+        var reason =
+            "no response for more than %d s; check its server and its device"
+                .formatted(timeout.toSeconds());
+        faults.put(verb, fault(attachment, verb, reason));
+      }
+    });
+    return faults.values();
+  }
+
+  private static Problem fault(Attachment attachment, String verb, String reason) {
+    return ComponentSupervisor.fault(
+        "the task to %s the attachment of %s".formatted(verb, attachment.displayName()), reason);
   }
 
   /// The process that began it may have been killed.
@@ -183,7 +214,7 @@ final class AttachmentSupervisor implements Closeable {
 
   private static void track(Map<Attachment, CheckState> known, List<Attachment> current) {
     known.keySet().retainAll(Set.copyOf(current));
-    known.values().forEach(state -> state.ticks++);
+    known.values().forEach(state -> state.ticks.incrementAndGet());
     current.forEach(attachment -> known.computeIfAbsent(attachment, _ -> new CheckState()));
   }
 
@@ -207,10 +238,10 @@ final class AttachmentSupervisor implements Closeable {
           attachment,
           state,
           LONG_PERIOD_TICKS,
-          "follow",
+          FOLLOW,
           () -> followRemote(attachment, state, device));
     } else if (source.hasHolder()) {
-      start(attachment, state, SHORT_PERIOD_TICKS, "follow", () -> followGateway(attachment));
+      start(attachment, state, SHORT_PERIOD_TICKS, FOLLOW, () -> followGateway(attachment));
     } else if (source.claim() != null) {
       start(attachment, state, LONG_PERIOD_TICKS, "announce", () -> announce(source, device));
     }
@@ -219,7 +250,8 @@ final class AttachmentSupervisor implements Closeable {
   /// Starts a check if it is due and not running.
   private void start(
       Attachment attachment, CheckState state, int periodTicks, String verb, Check check) {
-    if (state.ticks % periodTicks != 0 || !state.running.add(verb)) {
+    long now = state.ticks.get();
+    if (now % periodTicks != 0 || state.running.putIfAbsent(verb, now) != null) {
       return;
     }
     executor.execute(() -> {
@@ -227,11 +259,7 @@ final class AttachmentSupervisor implements Closeable {
         check.run();
         state.faults.remove(verb);
       } catch (IOException | RuntimeException e) {
-        state.faults.put(
-            verb,
-            ComponentSupervisor.fault(
-                "the task to %s the attachment of %s".formatted(verb, attachment.displayName()),
-                ComponentSupervisor.reasonOf(e)));
+        state.faults.put(verb, fault(attachment, verb, ComponentSupervisor.reasonOf(e)));
       } finally {
         state.running.remove(verb);
       }

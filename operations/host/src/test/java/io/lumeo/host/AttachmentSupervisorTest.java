@@ -152,6 +152,25 @@ class AttachmentSupervisorTest {
   }
 
   @Test
+  void hungCheckIsNamedUntilItReturns() throws IOException {
+    var started = new ArrayList<Runnable>();
+    supervisor = new AttachmentSupervisor(host.attacher, host, started::add);
+    host.isLocal = true;
+    host.mount("a");
+    tickFor(Duration.ofSeconds(10));
+    assertThat(supervisor.faults()).isEmpty();
+
+    tickFor(Duration.ofSeconds(20));
+    assertThat(supervisor.faults())
+        .allMatch(it -> it.detail().startsWith("no response"))
+        .anyMatch(it -> it.subject().startsWith("the task to reconnect"))
+        .anyMatch(it -> it.subject().startsWith("the task to thaw"));
+
+    started.forEach(Runnable::run);
+    assertThat(supervisor.faults()).noneMatch(it -> it.detail().startsWith("no response"));
+  }
+
+  @Test
   void attachmentOfAnotherNamespaceIsLeftToItsDaemon() throws IOException {
     host.mount("a");
     host.unmount("a");
