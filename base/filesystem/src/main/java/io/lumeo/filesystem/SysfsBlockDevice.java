@@ -8,19 +8,12 @@ import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashSet;
-import java.util.List;
 import java.util.Optional;
 
 /// A block device of this host as sysfs describes it. Needs no privileges and no device node.
 ///
 /// @param directory such as `/sys/class/block/loop0`
 public record SysfsBlockDevice(Path directory) {
-
-  private static final int READS = 0;
-  private static final int WRITES = 4;
-  private static final int IN_FLIGHT = 8;
-  private static final int DISCARDS = 11;
 
   /// Finds a device by its node, or by the kernel's name if `/dev` lacks the node.
   ///
@@ -73,34 +66,33 @@ public record SysfsBlockDevice(Path directory) {
     }
   }
 
-  /// Whether the device keeps requests in flight for this long without completing any. Returns as
-  /// soon as it is idle or completes one. The fields are those of the kernel's
-  /// `Documentation/block/stat.rst`.
+  /// Whether the device keeps reads, writes or flushes in flight for this long without completing
+  /// one of the same kind. Returns as soon as every kind is idle or has made progress.
   ///
   /// @throws IOException if it is removed or the thread is interrupted
   public boolean isStalledFor(Duration duration) throws IOException {
     var window = new RetryWindow(duration, duration.dividedBy(100));
-    var completed = new HashSet<List<String>>();
-    boolean isStalled;
-    do {
-      var stat = attribute("stat").split(" +", -1);
-      completed.add(List.of(stat[READS], stat[WRITES], stat[DISCARDS]));
-      isStalled = !stat[IN_FLIGHT].equals("0") && completed.size() == 1;
-    } while (isStalled && window.awaitNextAttempt());
+    var detector = new IoStallDetector(sample(), Files.exists(directory.resolve("mq")));
+    while (detector.isStalled() && window.awaitNextAttempt()) {
+      detector.add(sample());
+    }
     if (Thread.currentThread().isInterrupted()) {
       throw new InterruptedIOException("interrupted");
     }
-    return isStalled;
+    return detector.isStalled();
   }
 
   /// The number of reads, writes and discards that it has completed.
   ///
   /// @throws IOException if it is removed
   public long completedRequests() throws IOException {
-    var stat = attribute("stat").split(" +", -1);
-    return Long.parseLong(stat[READS])
-        + Long.parseLong(stat[WRITES])
-        + Long.parseLong(stat[DISCARDS]);
+    var sample = sample();
+    return sample.reads() + sample.writes() + sample.discards();
+  }
+
+  /// Reads `stat` first, so that a request in `inflight` is not yet counted as completed.
+  private IoStallDetector.Sample sample() throws IOException {
+    return IoStallDetector.Sample.parse(attribute("stat"), attribute("inflight"));
   }
 
   /// The file of a loop device.

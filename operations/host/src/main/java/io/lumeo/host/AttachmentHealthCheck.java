@@ -127,7 +127,7 @@ public record AttachmentHealthCheck(AttachmentController attachments) {
       }
       return reason.isEmpty() && disk.isStalledFor(STALL_TIME)
           ? Optional.of(
-              "%s has completed no request for %d s; its pool may be full, or its storage may not respond"
+              "%s has left requests unanswered for %d s; its pool may be full, or its storage may not respond"
                   .formatted(status.device(), STALL_TIME.toSeconds()))
           : reason;
     } catch (IOException _) {
