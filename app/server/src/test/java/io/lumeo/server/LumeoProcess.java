@@ -134,6 +134,11 @@ final class LumeoProcess implements AutoCloseable {
     return command(List.of(arguments)).command();
   }
 
+  /// Returns the full command line with another main class.
+  static List<String> commandLine(Class<?> main, List<String> arguments) {
+    return command(main, arguments).command();
+  }
+
   private static ProcessBuilder command(List<String> arguments) {
     return started(
         List.of(

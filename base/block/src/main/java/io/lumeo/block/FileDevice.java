@@ -8,7 +8,6 @@ import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
-import java.nio.file.attribute.PosixFileAttributes;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -93,11 +92,11 @@ public final class FileDevice implements BlockDevice {
 
   /// Opens `path` if it still refers to the `checked` file. Any other file is only referenced with
   /// `O_PATH`, never opened.
-  static FileDevice openVerified(Path path, PosixFileAttributes checked, AccessMode access)
+  static FileDevice openVerified(Path path, FileStatus checked, AccessMode access)
       throws IOException {
     var named = new NativeFileHandle(path, LinuxSyscalls.O_PATH);
     try {
-      TrustedDirectory.requireSame(path, checked, named.attributes());
+      TrustedDirectory.requireSame(path, checked, named.status());
       return of(named.reopen(flags(access)), access);
     } finally {
       named.close();

@@ -11,7 +11,6 @@ import java.nio.channels.ClosedChannelException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
-import java.nio.file.attribute.PosixFileAttributes;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
@@ -318,8 +317,8 @@ class NativeFileHandle {
     return new NativeFileHandle(path, procPath(), flags);
   }
 
-  PosixFileAttributes attributes() throws IOException {
-    return Files.readAttributes(procPath(), PosixFileAttributes.class);
+  FileStatus status() throws IOException {
+    return FileStatus.read(procPath());
   }
 
   /// The type and permission bits, `st_mode`.

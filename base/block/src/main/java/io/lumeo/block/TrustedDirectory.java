@@ -17,6 +17,7 @@ import java.nio.file.DirectoryIteratorException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SecureDirectoryStream;
@@ -42,7 +43,8 @@ import org.jspecify.annotations.Nullable;
 /// [StorageException.Denied], missing ones [NoSuchFileException].
 ///
 /// The directory stays open and files are opened relative to it with `O_NOFOLLOW`, so swapping
-/// either for a link after the check has no effect. Thread-safe.
+/// either for a link after the check has no effect. Owners are compared by number, so that a pool
+/// opens while the user database hangs. Thread-safe.
 public final class TrustedDirectory implements Closeable {
   /// The permissions of a secret.
   public static final String PRIVATE = "rw-------";
@@ -57,11 +59,12 @@ public final class TrustedDirectory implements Closeable {
   /// The maximum number of links that Linux follows in one path.
   private static final int MAX_LINKS = 40;
 
-  private static final List<UserPrincipal> CALLER_AND_ROOT = callerAndRoot();
+  private static final int ROOT_UID = 0;
+  private static final int CALLER_UID = callerUid();
 
   private final Path path;
   private final SecureDirectoryStream<Path> directory;
-  private final PosixFileAttributes attributes;
+  private final FileStatus status;
 
   /// Whether its files must be writable only by the caller and root.
   private final boolean exclusive;
@@ -70,7 +73,9 @@ public final class TrustedDirectory implements Closeable {
       throws IOException {
     this.path = path;
     this.directory = directory;
-    this.attributes = directory.getFileAttributeView(PosixFileAttributeView.class).readAttributes();
+    this.status =
+        FileStatus.of(
+            directory.getFileAttributeView(PosixFileAttributeView.class).readAttributes(), path);
     this.exclusive = exclusive;
   }
 
@@ -81,8 +86,8 @@ public final class TrustedDirectory implements Closeable {
   ///   concurrently
   /// @throws IOException if it is missing or cannot be opened
   public static TrustedDirectory open(Path path) throws IOException {
-    var named = Files.readAttributes(path, PosixFileAttributes.class);
-    if (!named.isDirectory()) {
+    var named = FileStatus.read(path);
+    if (!named.attributes().isDirectory()) {
       throw new StorageException.InvalidArgument(
           path + " is not a directory; specify a pool's directory");
     }
@@ -97,11 +102,11 @@ public final class TrustedDirectory implements Closeable {
   ///   concurrently
   /// @throws IOException if it is missing or cannot be opened
   public static PinnedFile pin(Path file) throws IOException {
-    var named = Files.readAttributes(file, PosixFileAttributes.class);
+    var named = FileStatus.read(file);
     var real = resolve(file.toAbsolutePath(), named, new ArrayList<>());
     var name = String.valueOf(real.getFileName());
     try (var parent = openParentOf(real)) {
-      requireSame(file, named, parent.requireFile(name, parent.attributesOf(name)));
+      requireSame(file, named, parent.requireFile(name, parent.statusOf(name)));
       parent.requireSingleLink(name);
       return parent.openPinned(name, LinuxSyscalls.O_PATH, named);
     }
@@ -144,8 +149,8 @@ public final class TrustedDirectory implements Closeable {
   ///
   /// @throws IOException if it is missing, untrusted or cannot be opened
   public TrustedDirectory openExclusive(String name) throws IOException {
-    var found = requireOwnedByCaller(name);
-    if (!found.isDirectory()) {
+    var found = checkOwnedByCaller(name);
+    if (!found.attributes().isDirectory()) {
       throw untrustedError(name, "is not a directory");
     }
     requireUnshared(name, found);
@@ -165,19 +170,26 @@ public final class TrustedDirectory implements Closeable {
     }
   }
 
-  /// Its owner when it was opened.
+  /// Its owner when it was opened. Asks the user database.
   public UserPrincipal owner() {
-    return attributes.owner();
+    return status.attributes().owner();
   }
 
   /// Whether this process runs as root.
   public static boolean callerIsRoot() {
-    return CALLER_AND_ROOT.getFirst().equals(CALLER_AND_ROOT.getLast());
+    return CALLER_UID == ROOT_UID;
   }
 
   /// Whether a user is the one that this process runs as, or root.
-  public static boolean isCallerOrRoot(UserPrincipal user) {
-    return CALLER_AND_ROOT.contains(user);
+  public static boolean isCallerOrRoot(int uid) {
+    return uid == CALLER_UID || uid == ROOT_UID;
+  }
+
+  /// Whether a file belongs to the caller or root. Does not ask the user database.
+  ///
+  /// @throws IOException if it is missing or inaccessible
+  public static boolean isOwnedByCallerOrRoot(Path file, LinkOption... options) throws IOException {
+    return isCallerOrRoot((int) Files.getAttribute(file, "unix:uid", options));
   }
 
   /// Sets the permissions of a Unix socket. A plain `chmod` would follow a link that another user
@@ -186,7 +198,7 @@ public final class TrustedDirectory implements Closeable {
   /// @param permissions in `ls` notation
   /// @throws StorageException.Denied if the path is not a socket's only name
   public static void setSocketPermissions(Path socket, String permissions) throws IOException {
-    var named = Files.readAttributes(socket, PosixFileAttributes.class, NOFOLLOW_LINKS);
+    var named = FileStatus.read(socket, NOFOLLOW_LINKS);
     int descriptor =
         LinuxSyscalls.open(socket.toString(), LinuxSyscalls.O_PATH | LinuxSyscalls.O_CLOEXEC, 0);
     if (descriptor < 0) {
@@ -194,7 +206,7 @@ public final class TrustedDirectory implements Closeable {
     }
     try {
       var opened = Path.of("/proc/self/fd/" + descriptor);
-      requireSame(socket, named, Files.readAttributes(opened, PosixFileAttributes.class));
+      requireSame(socket, named, FileStatus.read(opened));
       if (((int) Files.getAttribute(opened, "unix:mode") & FILE_TYPE) != SOCKET
           || (int) Files.getAttribute(opened, "unix:nlink") > 1) {
         throw replacedError(socket);
@@ -207,14 +219,12 @@ public final class TrustedDirectory implements Closeable {
 
   /// The name of its owner, if that is neither the caller nor root.
   public Optional<String> foreignOwner() {
-    return Optional.of(attributes.owner())
-        .filter(owner -> !CALLER_AND_ROOT.contains(owner))
-        .map(UserPrincipal::getName);
+    return isCallerOrRoot(status.uid()) ? Optional.empty() : Optional.of(status.ownerName());
   }
 
   /// Whether users other than the caller and root can create files in it.
   public boolean isShared() {
-    return foreignOwner().isPresent() || othersCanWrite(attributes);
+    return !isCallerOrRoot(status.uid()) || othersCanWrite(status);
   }
 
   /// Checks that no other user can replace the caller's files. Group permissions are not checked.
@@ -229,7 +239,7 @@ public final class TrustedDirectory implements Closeable {
                   + " or take ownership with 'chown -R'")
               .formatted(path, owner.get()));
     }
-    if (attributes.permissions().contains(OTHERS_WRITE)
+    if (status.attributes().permissions().contains(OTHERS_WRITE)
         && ((int) Files.getAttribute(path, "unix:mode") & STICKY) == 0) {
       throw new StorageException.Denied(
           "any user can replace the files in %1$s; fix this with 'chmod o-w %1$s'".formatted(path));
@@ -242,9 +252,13 @@ public final class TrustedDirectory implements Closeable {
   /// @throws StorageException.Denied if it is a link or is owned by neither the caller nor root
   /// @throws NoSuchFileException if it does not exist
   public PosixFileAttributes requireOwnedByCaller(String name) throws IOException {
+    return checkOwnedByCaller(name).attributes();
+  }
+
+  private FileStatus checkOwnedByCaller(String name) throws IOException {
     var found = checkEntry(name);
-    if (!CALLER_AND_ROOT.contains(found.owner())) {
-      throw untrustedError(name, "belongs to user " + found.owner().getName());
+    if (!isCallerOrRoot(found.uid())) {
+      throw untrustedError(name, "belongs to user " + found.ownerName());
     }
     return found;
   }
@@ -266,12 +280,11 @@ public final class TrustedDirectory implements Closeable {
   /// @throws StorageException.Denied if it is untrusted
   /// @throws NoSuchFileException if it does not exist
   public PosixFileAttributes check(String name) throws IOException {
-    return requireFile(name, checkEntry(name));
+    return requireFile(name, checkEntry(name)).attributes();
   }
 
-  private PosixFileAttributes requireFile(String name, PosixFileAttributes found)
-      throws StorageException {
-    if (!found.isRegularFile()) {
+  private FileStatus requireFile(String name, FileStatus found) throws StorageException {
+    if (!found.attributes().isRegularFile()) {
       throw untrustedError(name, "is not a regular file");
     }
     if (exclusive) {
@@ -301,7 +314,7 @@ public final class TrustedDirectory implements Closeable {
   ///
   /// @throws IOException if it is missing, untrusted, too large or unreadable
   public byte[] readOwnedByCaller(String name, int maxBytes) throws IOException {
-    var found = requireFile(name, requireOwnedByCaller(name));
+    var found = requireFile(name, checkOwnedByCaller(name));
     requireUnshared(name, found);
     try (var file =
             FileDevice.openVerified(path.resolve(name), found, FileDevice.AccessMode.READ_ONLY);
@@ -399,7 +412,7 @@ public final class TrustedDirectory implements Closeable {
   ///
   /// @throws IOException if the entry is missing or untrusted
   public void chownToOwner(String name) throws IOException {
-    if (callerIsRoot() && foreignOwner().isPresent()) {
+    if (callerIsRoot() && !isCallerOrRoot(status.uid())) {
       checkEntry(name);
       run(
           name,
@@ -414,7 +427,7 @@ public final class TrustedDirectory implements Closeable {
   ///
   /// @throws IOException if it is missing, untrusted or cannot be opened
   public FileDevice openDevice(String name, FileDevice.AccessMode access) throws IOException {
-    return FileDevice.openVerified(path.resolve(name), check(name), access);
+    return FileDevice.openVerified(path.resolve(name), requireFile(name, checkEntry(name)), access);
   }
 
   /// Creates an empty file and opens it for writing. An existing file or link is deleted first.
@@ -437,12 +450,11 @@ public final class TrustedDirectory implements Closeable {
   }
 
   /// @param checked the file that must be opened; null for the one that has the name afterward
-  private PinnedFile openPinned(String name, int flags, @Nullable PosixFileAttributes checked)
+  private PinnedFile openPinned(String name, int flags, @Nullable FileStatus checked)
       throws IOException {
     var handle = new NativeFileHandle(path.resolve(name), flags);
     try {
-      requireSame(
-          handle.path(), checked == null ? attributesOf(name) : checked, handle.attributes());
+      requireSame(handle.path(), checked == null ? statusOf(name) : checked, handle.status());
       return new PinnedFile(handle);
     } catch (IOException | RuntimeException e) {
       handle.close();
@@ -483,22 +495,22 @@ public final class TrustedDirectory implements Closeable {
   // Path resolution
 
   /// Resolves symbolic links. Another user's link may lead only to that user's `target`.
-  private static Path resolve(Path absolute, PosixFileAttributes target, List<Path> followed)
+  private static Path resolve(Path absolute, FileStatus target, List<Path> followed)
       throws IOException {
     var real = Objects.requireNonNull(absolute.getRoot());
     for (var name : absolute) {
       real = real.resolve(name).normalize();
-      var found = Files.readAttributes(real, PosixFileAttributes.class, NOFOLLOW_LINKS);
-      if (found.isSymbolicLink()) {
-        if (!isTrusted(found, target.owner())) {
+      var found = FileStatus.read(real, NOFOLLOW_LINKS);
+      if (found.attributes().isSymbolicLink()) {
+        if (!isTrusted(found, target.uid())) {
           throw new StorageException.Denied(
               ("refusing to follow %1$s: it is a link owned by user %2$s to a %3$s owned"
                       + " by user %4$s; specify the %3$s itself")
                   .formatted(
                       real,
-                      found.owner().getName(),
-                      target.isDirectory() ? "directory" : "file",
-                      target.owner().getName()));
+                      found.ownerName(),
+                      target.attributes().isDirectory() ? "directory" : "file",
+                      target.ownerName()));
         }
         followed.add(real);
         if (followed.size() > MAX_LINKS) {
@@ -528,11 +540,11 @@ public final class TrustedDirectory implements Closeable {
 
   /// Takes ownership of the opened directory if it is the one that was checked.
   private static TrustedDirectory of(
-      Path path, SecureDirectoryStream<Path> opened, PosixFileAttributes checked, boolean exclusive)
+      Path path, SecureDirectoryStream<Path> opened, FileStatus checked, boolean exclusive)
       throws IOException {
     try {
       var trusted = new TrustedDirectory(path, opened, exclusive);
-      requireSame(path, checked, trusted.attributes);
+      requireSame(path, checked, trusted.status);
       return trusted;
     } catch (IOException | RuntimeException e) {
       opened.close();
@@ -541,10 +553,10 @@ public final class TrustedDirectory implements Closeable {
   }
 
   /// Also compares the owner, because inode numbers are reused.
-  static void requireSame(Path path, PosixFileAttributes checked, PosixFileAttributes opened)
+  static void requireSame(Path path, FileStatus checked, FileStatus opened)
       throws StorageException {
-    if (!Objects.equals(checked.fileKey(), opened.fileKey())
-        || !checked.owner().equals(opened.owner())) {
+    if (!Objects.equals(checked.attributes().fileKey(), opened.attributes().fileKey())
+        || checked.uid() != opened.uid()) {
       throw replacedError(path);
     }
   }
@@ -559,36 +571,37 @@ public final class TrustedDirectory implements Closeable {
   // File checks
 
   private void checkShared(String name) throws IOException {
-    requireFile(name, checkEntry(name, attributes.permissions().contains(GROUP_WRITE)));
+    requireFile(name, checkEntry(name, status.attributes().permissions().contains(GROUP_WRITE)));
   }
 
-  private PosixFileAttributes checkEntry(String name) throws IOException {
+  private FileStatus checkEntry(String name) throws IOException {
     return checkEntry(name, false);
   }
 
   /// @param trustsGroup whether a file of the directory's group is trusted regardless of its owner
-  private PosixFileAttributes checkEntry(String name, boolean trustsGroup) throws IOException {
-    var found = attributesOf(name);
-    if (found.isSymbolicLink()) {
+  private FileStatus checkEntry(String name, boolean trustsGroup) throws IOException {
+    var found = statusOf(name);
+    if (found.attributes().isSymbolicLink()) {
       throw untrustedError(name, "is a link");
     }
-    if (!isTrusted(found, attributes.owner())
-        && !(trustsGroup && found.group().equals(attributes.group()))) {
-      throw untrustedError(name, "belongs to user " + found.owner().getName());
+    if (!isTrusted(found, status.uid()) && !(trustsGroup && found.gid() == status.gid())) {
+      throw untrustedError(name, "belongs to user " + found.ownerName());
     }
-    if (found.isRegularFile()) {
+    if (found.attributes().isRegularFile()) {
       requireSingleLink(name);
     }
     return found;
   }
 
-  private PosixFileAttributes attributesOf(String name) throws IOException {
-    return call(
-        name,
-        file ->
-            directory
-                .getFileAttributeView(file, PosixFileAttributeView.class, NOFOLLOW_LINKS)
-                .readAttributes());
+  private FileStatus statusOf(String name) throws IOException {
+    var attributes =
+        call(
+            name,
+            file ->
+                directory
+                    .getFileAttributeView(file, PosixFileAttributeView.class, NOFOLLOW_LINKS)
+                    .readAttributes());
+    return FileStatus.of(attributes, path.resolve(name), NOFOLLOW_LINKS);
   }
 
   /// Applies only if another user could have created the link.
@@ -599,18 +612,19 @@ public final class TrustedDirectory implements Closeable {
     }
   }
 
-  private static boolean isTrusted(PosixFileAttributes found, UserPrincipal ownerOfDirectory) {
-    return found.owner().equals(ownerOfDirectory) || CALLER_AND_ROOT.contains(found.owner());
+  private static boolean isTrusted(FileStatus found, int ownerOfDirectory) {
+    return found.uid() == ownerOfDirectory || isCallerOrRoot(found.uid());
   }
 
-  private void requireUnshared(String name, PosixFileAttributes found) throws StorageException {
+  private void requireUnshared(String name, FileStatus found) throws StorageException {
     if (othersCanWrite(found)) {
       throw untrustedError(name, "is writable by other users");
     }
   }
 
-  private static boolean othersCanWrite(PosixFileAttributes found) {
-    return found.permissions().contains(GROUP_WRITE) || found.permissions().contains(OTHERS_WRITE);
+  private static boolean othersCanWrite(FileStatus found) {
+    return found.attributes().permissions().contains(GROUP_WRITE)
+        || found.attributes().permissions().contains(OTHERS_WRITE);
   }
 
   private StorageException untrustedError(String name, String reason) {
@@ -667,11 +681,9 @@ public final class TrustedDirectory implements Closeable {
     return PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions));
   }
 
-  private static List<UserPrincipal> callerAndRoot() {
+  private static int callerUid() {
     try {
-      var proc = Path.of("/proc");
-      var root = proc.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("0");
-      return List.of(Files.getOwner(proc.resolve("self")), root);
+      return (int) Files.getAttribute(Path.of("/proc/self"), "unix:uid");
     } catch (IOException e) {
       throw new UncheckedIOException("cannot determine the user of this process; mount /proc", e);
     }

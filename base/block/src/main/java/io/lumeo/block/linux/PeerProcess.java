@@ -24,6 +24,9 @@ public final class PeerProcess {
               LinuxSyscalls.find("getsockopt"),
               FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, ADDRESS));
 
+  /// The content of `struct ucred`.
+  public record PeerCredentials(int pid, int uid, int gid) {}
+
   private PeerProcess() {}
 
   /// Returns the ID of the process that connected; 0 for TCP, or if it is outside this PID
@@ -31,12 +34,23 @@ public final class PeerProcess {
   ///
   /// @throws IOException if the socket is closed
   public static long pidOf(int descriptor) throws IOException {
+    return credentialsOf(descriptor).pid();
+  }
+
+  /// Returns the IDs of the process that connected. Unlike the JDK's `SO_PEERCRED`, this does not
+  /// ask the user database.
+  ///
+  /// @throws IOException if the socket is closed
+  public static PeerCredentials credentialsOf(int descriptor) throws IOException {
     try (var arena = Arena.ofConfined()) {
       var credentials = arena.allocate(JAVA_INT, 3);
       var length = arena.allocateFrom(JAVA_INT, (int) credentials.byteSize());
       if ((int) GETSOCKOPT.invokeExact(descriptor, SOL_SOCKET, SO_PEERCRED, credentials, length)
           == 0) {
-        return credentials.get(JAVA_INT, 0);
+        return new PeerCredentials(
+            credentials.getAtIndex(JAVA_INT, 0),
+            credentials.getAtIndex(JAVA_INT, 1),
+            credentials.getAtIndex(JAVA_INT, 2));
       }
     } catch (Throwable e) {
       throw LinuxSyscalls.propagate(e);

@@ -6,6 +6,7 @@ import io.lumeo.block.holder.HolderRequest.RequestState;
 import io.lumeo.block.holder.TcpEndpoints;
 import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.block.linux.ChannelDescriptors;
+import io.lumeo.block.linux.PeerProcess.PeerCredentials;
 import io.lumeo.nbd.NbdContentId;
 import io.lumeo.nbd.NbdControlRequest;
 import io.lumeo.nbd.NbdControlRequest.Operation;
@@ -24,7 +25,6 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import jdk.net.UnixDomainPrincipal;
 import org.jspecify.annotations.Nullable;
 
 /// The exports as one connection sees them: restricted to its client's grants, and subject to their
@@ -33,7 +33,10 @@ final class NbdClientExports implements NbdNegotiationHandler {
   private final NbdServer server;
   private final SocketChannel socket;
 
-  /// Null for a client that may use all exports.
+  private final @Nullable PeerCredentials otherUser;
+
+  /// Null for a client that may use all exports, and until [#restricted()] has resolved another
+  /// user.
   private volatile @Nullable RestrictedClient restricted;
 
   /// The grant of the last export opened.
@@ -45,16 +48,15 @@ final class NbdClientExports implements NbdNegotiationHandler {
   private volatile @Nullable HolderConnection connection;
 
   /// @param otherUser null for a client that may use all exports
-  NbdClientExports(
-      NbdServer server, SocketChannel socket, @Nullable UnixDomainPrincipal otherUser) {
+  NbdClientExports(NbdServer server, SocketChannel socket, @Nullable PeerCredentials otherUser) {
     this.server = server;
     this.socket = socket;
-    this.restricted = otherUser == null ? null : RestrictedClient.of(otherUser);
+    this.otherUser = otherUser;
   }
 
   @Override
   public List<NbdExportInfo> list() throws IOException {
-    var client = restricted;
+    var client = restricted();
     return client == null
         ? server.exports().list()
         : client
@@ -207,9 +209,17 @@ final class NbdClientExports implements NbdNegotiationHandler {
     return opened.name().trimZeroes();
   }
 
+  /// Resolves another user's names at their first use, which is on the connection's own thread.
+  private @Nullable RestrictedClient restricted() {
+    if (restricted == null && otherUser != null) {
+      restricted = RestrictedClient.of(otherUser);
+    }
+    return restricted;
+  }
+
   private @Nullable NbdGrant findGrant(String volume, @Nullable NbdControlRequest request)
       throws IOException {
-    var client = restricted;
+    var client = restricted();
     boolean isQuery =
         request != null
             && (request.operation() == Operation.IDENTIFY

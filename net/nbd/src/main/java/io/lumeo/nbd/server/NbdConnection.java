@@ -1,5 +1,9 @@
 package io.lumeo.nbd.server;
 
+import io.lumeo.block.TrustedDirectory;
+import io.lumeo.block.linux.ChannelDescriptors;
+import io.lumeo.block.linux.PeerProcess;
+import io.lumeo.block.linux.UserDatabase;
 import io.lumeo.nbd.SocketAddressFormatter;
 import io.lumeo.nbd.protocol.NbdChannel;
 import java.io.IOException;
@@ -215,12 +219,22 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
       if (channel.getRemoteAddress() instanceof InetSocketAddress remote) {
         return SocketAddressFormatter.format(remote);
       }
-      return channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user().getName()
+      return userName(PeerProcess.credentialsOf(ChannelDescriptors.of(channel)).uid())
           + " over the Unix socket";
-    } catch (IOException | UnsupportedOperationException e) {
+    } catch (IOException e) {
       LOG.log(Level.DEBUG, "Cannot identify a client", e);
       return "an unknown client";
     }
+  }
+
+  /// Root and the owner never wait for the user database.
+  private static String userName(int uid) {
+    if (uid == 0) {
+      return "root";
+    }
+    return TrustedDirectory.isCallerOrRoot(uid)
+        ? System.getProperty("user.name", "the owner")
+        : UserDatabase.userName(uid);
   }
 
   private void end(NbdHandshakeResult session, NbdExportCounters counters) {

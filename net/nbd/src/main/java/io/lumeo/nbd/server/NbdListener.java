@@ -2,6 +2,9 @@ package io.lumeo.nbd.server;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
+import io.lumeo.block.linux.ChannelDescriptors;
+import io.lumeo.block.linux.PeerProcess;
+import io.lumeo.block.linux.PeerProcess.PeerCredentials;
 import io.lumeo.nbd.SocketAddressFormatter;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -19,8 +22,6 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
-import jdk.net.ExtendedSocketOptions;
-import jdk.net.UnixDomainPrincipal;
 import org.jspecify.annotations.Nullable;
 
 /// A listening socket of the NBD server, with its accept thread.
@@ -42,7 +43,7 @@ final class NbdListener {
     /// Takes over a connection.
     ///
     /// @param otherUser null for a client that may use all exports
-    void accept(SocketChannel channel, SocketAddress from, @Nullable UnixDomainPrincipal otherUser);
+    void accept(SocketChannel channel, SocketAddress from, @Nullable PeerCredentials otherUser);
   }
 
   private NbdListener(ServerSocketChannel channel, boolean isShared) throws IOException {
@@ -129,8 +130,8 @@ final class NbdListener {
 
   private void handOver(SocketChannel client, Acceptor acceptor) throws IOException {
     try {
-      var peer = isShared ? client.getOption(ExtendedSocketOptions.SO_PEERCRED) : null;
-      boolean isOwner = peer == null || TrustedDirectory.isCallerOrRoot(peer.user());
+      var peer = isShared ? PeerProcess.credentialsOf(ChannelDescriptors.of(client)) : null;
+      boolean isOwner = peer == null || TrustedDirectory.isCallerOrRoot(peer.uid());
       acceptor.accept(client, client.getRemoteAddress(), isOwner ? null : peer);
     } catch (IOException e) {
       client.close();

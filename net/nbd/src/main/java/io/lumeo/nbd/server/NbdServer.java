@@ -1,6 +1,7 @@
 package io.lumeo.nbd.server;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.linux.PeerProcess.PeerCredentials;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportProvider;
 import io.lumeo.nbd.NbdExportStatistics;
@@ -31,7 +32,6 @@ import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
-import jdk.net.UnixDomainPrincipal;
 import org.jspecify.annotations.Nullable;
 
 /// Serves block devices to NBD clients, over TCP and Unix sockets.
@@ -354,7 +354,7 @@ public final class NbdServer implements Closeable {
       @Nullable NbdTlsAcceptor tls,
       SocketChannel channel,
       SocketAddress from,
-      @Nullable UnixDomainPrincipal otherUser) {
+      @Nullable PeerCredentials otherUser) {
     accepted.increment();
     var connection =
         new NbdConnection(
@@ -363,7 +363,7 @@ public final class NbdServer implements Closeable {
       if (closed
           || !(otherUser == null
               ? limiter.admit(connection, from)
-              : limiter.admitUser(connection, otherUser.user().getName()))) {
+              : limiter.admitUser(connection, "uid " + otherUser.uid()))) {
         refused.increment();
         connection.closeChannel();
         return;

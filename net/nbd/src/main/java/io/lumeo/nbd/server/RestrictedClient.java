@@ -1,6 +1,8 @@
 package io.lumeo.nbd.server;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.linux.PeerProcess.PeerCredentials;
+import io.lumeo.block.linux.UserDatabase;
 import io.lumeo.nbd.NbdGrant;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -13,17 +15,17 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import jdk.net.UnixDomainPrincipal;
 
 /// A client that may use only the exports that were granted to it.
 ///
 /// @param description its name in error messages
 /// @param principals its identities, as in [NbdGrant#principal]
 record RestrictedClient(String description, Set<String> principals) {
-  static RestrictedClient of(UnixDomainPrincipal peer) {
-    var user = peer.user().getName();
+  /// Asks the user database, which may hang.
+  static RestrictedClient of(PeerCredentials peer) {
+    var user = UserDatabase.userName(peer.uid());
     return new RestrictedClient(
-        "user " + user, Set.of("user:" + user, "group:" + peer.group().getName()));
+        "user " + user, Set.of("user:" + user, "group:" + UserDatabase.groupName(peer.gid())));
   }
 
   /// The key identifies the client. Its name could be given to another client after a revocation.

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.StorageException;
+import io.lumeo.block.linux.PeerProcess.PeerCredentials;
 import io.lumeo.nbd.NbdGrant;
 import io.lumeo.nbd.TestExports;
 import io.lumeo.nbd.client.NbdClient;
@@ -18,7 +19,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.util.List;
-import jdk.net.UnixDomainPrincipal;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -54,12 +54,9 @@ class NbdClientExportsTest {
 
   @Test
   void anotherUserGetsNothingWithoutAGrant() throws IOException {
-    var owner = Files.readAttributes(directory, PosixFileAttributes.class);
     try (var server = NbdServerFixture.ofMemory();
         var socket = SocketChannel.open()) {
-      var exports =
-          new NbdClientExports(
-              server.server, socket, new UnixDomainPrincipal(owner.owner(), owner.group()));
+      var exports = new NbdClientExports(server.server, socket, ownCredentials());
       assertThat(exports.list()).isEmpty();
       for (var name :
           List.of(
@@ -83,14 +80,19 @@ class NbdClientExportsTest {
     try (var server = NbdServerFixture.ofMemory();
         var socket = SocketChannel.open()) {
       server.exports.setGrants(user, group);
-      var exports =
-          new NbdClientExports(
-              server.server, socket, new UnixDomainPrincipal(owner.owner(), owner.group()));
+      var exports = new NbdClientExports(server.server, socket, ownCredentials());
       exports.open("disk").close();
 
       assertThat(exports.grant()).contains(user);
       assertThat(exports.isStillGranted(user, List.of(group))).isTrue();
       assertThat(exports.isStillGranted(user, List.of())).isFalse();
     }
+  }
+
+  private PeerCredentials ownCredentials() throws IOException {
+    return new PeerCredentials(
+        1,
+        (int) Files.getAttribute(directory, "unix:uid"),
+        (int) Files.getAttribute(directory, "unix:gid"));
   }
 }

@@ -107,9 +107,8 @@ record RepositoryConfigEditor(ServiceContext context) {
     var user = Files.getOwner(state);
     if (!ObjectStores.isBucket(address)
         && TrustedDirectory.callerIsRoot()
-        && !TrustedDirectory.isCallerOrRoot(user)
-        && TrustedDirectory.isCallerOrRoot(
-            Files.getOwner(Path.of(address), LinkOption.NOFOLLOW_LINKS))) {
+        && !TrustedDirectory.isOwnedByCallerOrRoot(state)
+        && TrustedDirectory.isOwnedByCallerOrRoot(Path.of(address), LinkOption.NOFOLLOW_LINKS)) {
       // The directory may have other content too.
       var command =
           new ArrayList<>(

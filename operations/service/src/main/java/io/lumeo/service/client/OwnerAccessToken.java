@@ -9,6 +9,7 @@ import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.nio.file.attribute.UserPrincipal;
@@ -16,6 +17,7 @@ import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.util.HexFormat;
 import java.util.Set;
+import java.util.function.Supplier;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
@@ -36,9 +38,11 @@ public final class OwnerAccessToken {
       PosixFilePermissions.fromString(TrustedDirectory.PRIVATE);
 
   private final byte[] text;
-  private final UserPrincipal owner;
 
-  private OwnerAccessToken(String text, UserPrincipal owner) {
+  /// Lazy, because it asks the user database, for which a server must not wait.
+  private final Supplier<UserPrincipal> owner;
+
+  private OwnerAccessToken(String text, Supplier<UserPrincipal> owner) {
     this.text = text.getBytes(StandardCharsets.US_ASCII);
     this.owner = owner;
   }
@@ -72,7 +76,8 @@ public final class OwnerAccessToken {
   ///
   /// @throws IOException if the directory's owner cannot be read
   public static OwnerAccessToken ephemeral(Path directory) throws IOException {
-    return new OwnerAccessToken(SecretGenerator.next(), Files.getOwner(directory));
+    return new OwnerAccessToken(
+        SecretGenerator.next(), Files.readAttributes(directory, PosixFileAttributes.class)::owner);
   }
 
   private static void requirePrivate(Path file, Set<PosixFilePermission> permissions)
@@ -102,7 +107,7 @@ public final class OwnerAccessToken {
     }
     // Another user could have put any file of root's in its place since it was read.
     var isForeign = dir.foreignOwner().isPresent();
-    return new OwnerAccessToken(text, isForeign ? dir.owner() : dir.check(FILE).owner());
+    return new OwnerAccessToken(text, isForeign ? dir::owner : dir.check(FILE)::owner);
   }
 
   /// Computes the challenge response, which shows that the server knows the token without revealing
@@ -138,7 +143,7 @@ public final class OwnerAccessToken {
   /// The user that the server runs as: the owner of another user's directory, otherwise the file's
   /// owner.
   public UserPrincipal owner() {
-    return owner;
+    return owner.get();
   }
 
   /// The value of the `Authorization` header.

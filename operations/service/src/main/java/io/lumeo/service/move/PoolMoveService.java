@@ -42,7 +42,6 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributeView;
-import java.nio.file.attribute.UserPrincipal;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -163,7 +162,7 @@ public record PoolMoveService(LocalServiceContext context) {
     }
     var owner = Files.getOwner(target);
     boolean isTrusted =
-        TrustedDirectory.isCallerOrRoot(owner)
+        TrustedDirectory.isOwnedByCallerOrRoot(target)
             || (Files.isDirectory(move.source())
                 && move.source().toRealPath().equals(move.source())
                 && Files.getOwner(move.source()).equals(owner));
@@ -273,7 +272,7 @@ public record PoolMoveService(LocalServiceContext context) {
       throws StorageSystemException, IOException {
     var server = PoolServerClient.find(source);
     if (server.isPresent()) {
-      giveTo(Files.getOwner(source), target);
+      giveToOwnerOf(source, target);
     }
     context.requester().stop().arm();
     PoolDirectoryMove.CopiedPool copied;
@@ -414,9 +413,10 @@ public record PoolMoveService(LocalServiceContext context) {
 
   /// Creates the target for a server that runs as another user, unless it can do that itself.
   /// Nobody else may be able to redirect that path.
-  private static void giveTo(UserPrincipal owner, Path target) throws IOException {
+  private static void giveToOwnerOf(Path source, Path target) throws IOException {
+    var owner = Files.getOwner(source);
     var existing = Files.exists(target) ? target : target.resolveSibling("");
-    if (TrustedDirectory.isCallerOrRoot(owner) || Files.getOwner(existing).equals(owner)) {
+    if (TrustedDirectory.isOwnedByCallerOrRoot(source) || Files.getOwner(existing).equals(owner)) {
       return;
     }
     for (var path = existing; path != null; path = path.getParent()) {

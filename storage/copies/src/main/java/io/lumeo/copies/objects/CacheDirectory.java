@@ -144,8 +144,8 @@ public record CacheDirectory(List<Path> candidates) {
       if (!Files.isDirectory(path)) {
         Files.createDirectories(path, PosixFilePermissions.asFileAttribute(permissions));
       }
-      if (!TrustedDirectory.isCallerOrRoot(Files.getOwner(path))
-          || !TrustedDirectory.isCallerOrRoot(Files.getOwner(path, LinkOption.NOFOLLOW_LINKS))) {
+      if (!TrustedDirectory.isOwnedByCallerOrRoot(path)
+          || !TrustedDirectory.isOwnedByCallerOrRoot(path, LinkOption.NOFOLLOW_LINKS)) {
         throw new AccessDeniedException(path.toString(), null, "it belongs to another user");
       }
     }
