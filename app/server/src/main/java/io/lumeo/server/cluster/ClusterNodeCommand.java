@@ -1,12 +1,14 @@
 package io.lumeo.server.cluster;
 
 import io.lumeo.agent.process.SignalHandlers;
-import io.lumeo.agent.process.SystemdNotifier;
+import io.lumeo.agent.process.SystemdStatusReporter;
 import io.lumeo.cli.ExitCode;
+import io.lumeo.cluster.node.ClusterNode;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.node.NodeSupervisor;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.supervisor.ComponentSupervisor;
 import io.lumeo.service.StopSignal;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -47,17 +49,35 @@ public final class ClusterNodeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    var configuration = NodeConfiguration.read(file, role);
+    try (var supervisor = new ComponentSupervisor(ComponentSupervisor.Timing.DEFAULT)) {
+      if (role == PeerIdentity.Role.GATEWAY) {
+        var monitor = new GatewayConfigurationMonitor(file, supervisor);
+        run(monitor.read(), supervisor, monitor::keepCopy);
+      } else {
+        run(NodeConfiguration.read(file, role), supervisor, () -> {});
+      }
+    }
+    return ExitCode.OK.code();
+  }
+
+  private void run(
+      NodeConfiguration configuration, ComponentSupervisor supervisor, Runnable onStarted)
+      throws IOException, InterruptedException {
     nameProcess();
     if (System.getenv(SUPERVISED) != null) {
       Thread.ofPlatform().daemon().name("supervisor").start(ClusterNodeCommand::stopAtEndOfInput);
     }
-    try (var log = ClusterNodeLog.begin(configuration)) {
+    try (var log =
+        ClusterNode.isEstablishedGateway(configuration)
+            ? ClusterNodeLog.beginSupervised(configuration, supervisor)
+            : ClusterNodeLog.begin(configuration)) {
       SignalHandlers.on("USR1", log::reopen);
-      try (var _ = NodeSupervisor.start(configuration, ClusterNodeCommand::die)) {
+      try (var _ = NodeSupervisor.start(configuration, ClusterNodeCommand::die, supervisor)) {
         stop.arm();
-        SystemdNotifier.ofProcess().ready("running as " + configuration.id());
-        stop.await();
+        onStarted.run();
+        try (var _ = SystemdStatusReporter.start("running as " + configuration.id(), supervisor)) {
+          stop.await();
+        }
         LOG.log(Level.INFO, "stopping");
       } catch (IOException e) {
         log.toFile("fatal", String.valueOf(e.getMessage()));
@@ -65,7 +85,6 @@ public final class ClusterNodeCommand implements Callable<Integer> {
       }
       LOG.log(Level.INFO, "stopped");
     }
-    return ExitCode.OK.code();
   }
 
   /// Sets the process name for `ps` and `killall`.

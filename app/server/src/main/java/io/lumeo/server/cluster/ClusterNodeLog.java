@@ -3,6 +3,8 @@ package io.lumeo.server.cluster;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import io.lumeo.cluster.node.NodeConfiguration;
+import io.lumeo.common.supervisor.ComponentSupervisor;
+import io.lumeo.common.supervisor.SupervisedComponent;
 import io.lumeo.server.JsonLogEncoder;
 import java.io.Closeable;
 import java.io.FileOutputStream;
@@ -43,20 +45,31 @@ public final class ClusterNodeLog implements Closeable {
   /// A stream and not a channel, which one interrupted thread would close for all.
   private volatile OutputStream out = OutputStream.nullOutputStream();
 
-  private ClusterNodeLog(@Nullable Path file) {
-    this.file = file;
+  private boolean isOpen; // guarded by this
+
+  private ClusterNodeLog(NodeConfiguration node) {
+    var directory = node.logDirectory();
+    file = directory == null ? null : directory.resolve(node.id() + ".log");
   }
 
-  /// Takes the log of this process until it is closed.
+  /// Opens the file, and takes the log of this process until it is closed.
   static ClusterNodeLog begin(NodeConfiguration node) throws IOException {
-    var directory = node.logDirectory();
-    var log =
-        new ClusterNodeLog(
-            directory == null
-                ? null
-                : Files.createDirectories(directory).resolve(node.id() + ".log"));
+    var log = new ClusterNodeLog(node);
     log.open();
     CURRENT.set(Optional.of(log));
+    return log;
+  }
+
+  /// Like [#begin], but the file is a component, for which the caller does not wait.
+  static ClusterNodeLog beginSupervised(NodeConfiguration node, ComponentSupervisor supervisor) {
+    var log = new ClusterNodeLog(node);
+    CURRENT.set(Optional.of(log));
+    supervisor.supervise(
+        "log file",
+        () -> {
+          SupervisedComponent.using("the file system of " + log.file);
+          log.requireOpen();
+        });
     return log;
   }
 
@@ -127,16 +140,26 @@ public final class ClusterNodeLog implements Closeable {
         CLOSE_TIMEOUT);
   }
 
+  /// Also waits for a stalled write, so that the supervisor reports it.
+  private synchronized void requireOpen() throws IOException {
+    if (!isOpen) {
+      open();
+    }
+  }
+
   private synchronized void open() throws IOException {
     if (file != null) {
+      Files.createDirectories(file.resolveSibling(""));
       var before = out;
       out = new FileOutputStream(file.toFile(), true);
+      isOpen = true;
       before.close();
     }
   }
 
   private synchronized void append(byte[] lines) {
     try {
+      requireOpen();
       out.write(lines);
     } catch (IOException _) {
       return; // as on a full disk: standard error has the lines too

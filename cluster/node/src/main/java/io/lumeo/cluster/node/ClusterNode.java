@@ -14,6 +14,7 @@ import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.RequestLog;
 import io.lumeo.cluster.protocol.RpcHandler;
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.supervisor.ComponentSupervisor;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.problem.RemedyAction;
@@ -36,6 +37,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// A running master, datanode or gateway.
 ///
@@ -51,6 +53,7 @@ public final class ClusterNode implements Closeable {
   private final InstantSource wallClock;
   private final RequestLog requests;
   private final Closer closer;
+  private @Nullable ComponentSupervisor supervisor;
   private volatile NodeConfiguration configuration;
 
   private ClusterNode(
@@ -100,8 +103,24 @@ public final class ClusterNode implements Closeable {
   /// @throws StorageException.Busy if its directory or a port is in use
   public static ClusterNode start(NodeConfiguration configuration, Consumer<Throwable> onFatal)
       throws IOException {
-    return start(
-        configuration, onFatal, TestRpcInterceptor.NONE, System::nanoTime, InstantSource.system());
+    return start(configuration, onFatal, null);
+  }
+
+  /// @param supervisor that of the process, which outlives the node; null for one of its own
+  static ClusterNode start(
+      NodeConfiguration configuration,
+      Consumer<Throwable> onFatal,
+      @Nullable ComponentSupervisor supervisor)
+      throws IOException {
+    var node =
+        new ClusterNode(
+            configuration,
+            onFatal,
+            TestRpcInterceptor.NONE,
+            System::nanoTime,
+            InstantSource.system());
+    node.supervisor = supervisor;
+    return startOrClose(node);
   }
 
   static ClusterNode start(
@@ -111,7 +130,17 @@ public final class ClusterNode implements Closeable {
       LongSupplier clock,
       InstantSource wallClock)
       throws IOException {
-    var node = new ClusterNode(configuration, onFatal, interceptor, clock, wallClock);
+    return startOrClose(new ClusterNode(configuration, onFatal, interceptor, clock, wallClock));
+  }
+
+  /// Whether this is a gateway that has started before, and so outlives failures of its components.
+  public static boolean isEstablishedGateway(NodeConfiguration node) {
+    return node.role() instanceof NodeConfiguration.GatewayConfig
+        && DirectoryLock.wasEverAcquired(node.dataDirectory())
+        && !GatewayComponents.isFirstStart(node.dataDirectory());
+  }
+
+  private static ClusterNode startOrClose(ClusterNode node) throws IOException {
     try {
       node.start();
       return node;
@@ -140,7 +169,7 @@ public final class ClusterNode implements Closeable {
     if (isGateway && isNew) {
       GatewayComponents.markNew(directory);
     }
-    if (!isGateway || GatewayComponents.isFirstStart(directory)) {
+    if (!isEstablishedGateway(configuration)) {
       if (configuration.logDirectory() != null) {
         Files.createDirectories(configuration.logDirectory());
       }
@@ -214,6 +243,14 @@ public final class ClusterNode implements Closeable {
 
   Consumer<Throwable> onFatal() {
     return onFatal;
+  }
+
+  /// Returns the supervisor of the node's components. Only the starting thread may call it.
+  ComponentSupervisor supervisor() {
+    if (supervisor == null) {
+      supervisor = register(new ComponentSupervisor(ComponentSupervisor.Timing.DEFAULT));
+    }
+    return supervisor;
   }
 
   RequestLog requests() {

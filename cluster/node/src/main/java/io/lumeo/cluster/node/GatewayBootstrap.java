@@ -16,6 +16,7 @@ import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.status.NbdTlsListener;
 import io.lumeo.common.DurableFiles;
 import io.lumeo.common.supervisor.ComponentSupervisor;
+import io.lumeo.common.supervisor.SupervisedComponent;
 import io.lumeo.nbd.server.NbdServer;
 import io.lumeo.s3.S3Server;
 import java.io.Closeable;
@@ -30,6 +31,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Assembles and starts a gateway, and reports its health and metrics.
@@ -82,7 +84,7 @@ final class GatewayBootstrap implements NodeHealthReporter {
             .start();
     node.<AutoCloseable>register(nbd::closeForRestart);
 
-    var components = node.register(new GatewayComponents(configuration));
+    var components = node.register(new GatewayComponents(configuration, node.supervisor()));
     var started = new GatewayBootstrap(network, nbd, components);
 
     started.serveOverTcp(gateway, configuration, role);
@@ -91,7 +93,7 @@ final class GatewayBootstrap implements NodeHealthReporter {
       components.listen(
           "S3 port",
           () ->
-              S3Server.start(s3.address(), s3.domain(), s3.certificates(), files, node.requests())
+              S3Server.start(s3.resolve(), s3.domain(), s3.certificates(), files, node.requests())
                   ::close);
     }
     components.listen(
@@ -156,7 +158,7 @@ final class GatewayBootstrap implements NodeHealthReporter {
           var bound =
               nbd.addresses().getLast() instanceof InetSocketAddress open
                   ? open
-                  : nbd.listen(tcp, tls);
+                  : nbd.listen(NodeConfigParser.resolve("nbd_address", tcp), tls);
           // Each time, because an administrator may replace the certificate.
           gateway.advertise(
               new NbdTlsListener(
@@ -221,8 +223,8 @@ final class GatewayBootstrap implements NodeHealthReporter {
     private static final String FIRST_START = "first-start";
 
     private final Path directory;
-    private final ComponentSupervisor supervisor =
-        new ComponentSupervisor(ComponentSupervisor.Timing.DEFAULT);
+    private final ComponentSupervisor supervisor;
+    private final List<SupervisedComponent> components = new CopyOnWriteArrayList<>();
 
     private final Closer listeners; // guarded by this
     private boolean isClosed; // guarded by this
@@ -233,7 +235,8 @@ final class GatewayBootstrap implements NodeHealthReporter {
       Closeable open() throws IOException;
     }
 
-    GatewayComponents(NodeConfiguration node) {
+    GatewayComponents(NodeConfiguration node, ComponentSupervisor supervisor) {
+      this.supervisor = supervisor;
       directory = node.dataDirectory();
       listeners = new Closer(node.id());
     }
@@ -250,6 +253,7 @@ final class GatewayBootstrap implements NodeHealthReporter {
     /// Returns when the component has started, failed or got stuck.
     void supervise(String name, ComponentSupervisor.Action action) throws IOException {
       var component = supervisor.supervise(name, action);
+      components.add(component);
       if (isFirstStart(directory)) {
         component.requireFirstRun();
       } else {
@@ -286,7 +290,7 @@ final class GatewayBootstrap implements NodeHealthReporter {
     @Override
     public synchronized void close() throws IOException {
       isClosed = true;
-      supervisor.close();
+      components.forEach(SupervisedComponent::close);
       listeners.close();
     }
 

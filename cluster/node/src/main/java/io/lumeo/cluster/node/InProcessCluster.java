@@ -172,6 +172,7 @@ public final class InProcessCluster implements Closeable {
       Optional.ofNullable(gateway.nbdAddress()).ifPresent(addresses::add);
       Optional.ofNullable(gateway.s3()).map(S3ListenerConfig::address).ifPresent(addresses::add);
     }
+    addresses.replaceAll(it -> new InetSocketAddress(it.getHostString(), it.getPort()));
     return addresses;
   }
 

@@ -5,12 +5,10 @@ import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.text.SpellingSuggester;
 import io.lumeo.common.text.UnitFormat;
-import java.io.IOException;
 import java.math.BigDecimal;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,8 +45,7 @@ final class NodeConfigParser {
     this.values = map;
   }
 
-  static NodeConfigParser read(Path file) throws IOException {
-    var text = Files.readAllBytes(file);
+  static NodeConfigParser of(Path file, byte[] text) throws StorageException {
     return new NodeConfigParser(
         file, file.toString().endsWith(".json") ? json(file, text) : yaml(file, text), "the file");
   }
@@ -139,17 +136,33 @@ final class NodeConfigParser {
     }
   }
 
+  /// Leaves a host name unresolved, so that only its listener depends on DNS.
   Optional<InetSocketAddress> socketAddress(String key) throws StorageException {
     var text = text(key).orElse(null);
     if (text == null) {
       return Optional.empty();
     }
     var parsed = parse(key, text);
-    var address = new InetSocketAddress(parsed.getHostString(), parsed.getPort());
-    if (address.isUnresolved()) {
-      throw invalid(key, "has a host name that cannot be resolved: " + text);
+    try {
+      return Optional.of(
+          new InetSocketAddress(InetAddress.ofLiteral(parsed.getHostString()), parsed.getPort()));
+    } catch (IllegalArgumentException _) {
+      return Optional.of(parsed);
     }
-    return Optional.of(address);
+  }
+
+  /// Resolves a [#socketAddress]. May wait for a name server.
+  static InetSocketAddress resolve(String key, InetSocketAddress address) throws StorageException {
+    var resolved =
+        address.isUnresolved()
+            ? new InetSocketAddress(address.getHostString(), address.getPort())
+            : address;
+    if (resolved.isUnresolved()) {
+      throw new StorageException.InvalidArgument(
+          "'%s' has a host name that cannot be resolved: %s; check the name and DNS"
+              .formatted(key, address.getHostString()));
+    }
+    return resolved;
   }
 
   List<NodeConfigParser> sections(String key) throws StorageException {

@@ -8,6 +8,7 @@ import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -84,7 +85,7 @@ public record NodeConfiguration(
 
   /// The settings of a gateway.
   ///
-  /// @param nbdAddress null for the socket alone
+  /// @param nbdAddress null for the socket alone; unresolved if it has a host name
   /// @param nbdNames the names that NBD clients dial, besides those of the machine
   /// @param s3 null if it serves none
   public record GatewayConfig(
@@ -109,7 +110,15 @@ public record NodeConfiguration(
   ///
   /// @throws StorageException.InvalidArgument naming a key that is unknown, missing or wrong
   public static NodeConfiguration read(Path file, PeerIdentity.Role role) throws IOException {
-    var keys = NodeConfigParser.read(file);
+    return parse(file, Files.readAllBytes(file), role);
+  }
+
+  /// Parses `text` as if it were [read][#read] from `file`.
+  ///
+  /// @throws StorageException.InvalidArgument naming a key that is unknown, missing or wrong
+  public static NodeConfiguration parse(Path file, byte[] text, PeerIdentity.Role role)
+      throws IOException {
+    var keys = NodeConfigParser.of(file, text);
     var id = keys.name("node_id");
     var address = keys.text("address").orElse("127.0.0.1");
     int port = (int) keys.number("port", 1, MAX_PORT, defaultPort(role));
@@ -195,6 +204,24 @@ public record NodeConfiguration(
 
   /// Returns a copy with other role settings.
   public NodeConfiguration withRole(RoleConfig role) {
+    return new NodeConfiguration(
+        file,
+        id,
+        address,
+        listen,
+        port,
+        host,
+        dataDirectory,
+        logDirectory,
+        masters,
+        joinToken,
+        timings,
+        role,
+        apiTrustedAddresses);
+  }
+
+  /// Returns a copy with other trusted addresses.
+  public NodeConfiguration withApiTrustedAddresses(List<String> apiTrustedAddresses) {
     return new NodeConfiguration(
         file,
         id,

@@ -1,6 +1,7 @@
 package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.common.supervisor.ComponentSupervisor;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -32,6 +33,7 @@ public final class NodeSupervisor implements Closeable {
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
   private final Consumer<Throwable> onFatal;
+  private final @Nullable ComponentSupervisor components;
   private final ScheduledThreadPoolExecutor restarts =
       new ScheduledThreadPoolExecutor(
           1,
@@ -41,7 +43,11 @@ public final class NodeSupervisor implements Closeable {
   private @Nullable ClusterNode node;
   private boolean closed;
 
-  private NodeSupervisor(NodeConfiguration configuration, Consumer<Throwable> onFatal) {
+  private NodeSupervisor(
+      NodeConfiguration configuration,
+      Consumer<Throwable> onFatal,
+      @Nullable ComponentSupervisor components) {
+    this.components = components;
     this.configuration = configuration;
     this.onFatal = onFatal;
   }
@@ -52,7 +58,19 @@ public final class NodeSupervisor implements Closeable {
   /// @throws IOException if the node fails to start for another reason
   public static NodeSupervisor start(NodeConfiguration configuration, Consumer<Throwable> onFatal)
       throws IOException {
-    var started = new NodeSupervisor(configuration, onFatal);
+    return start(configuration, onFatal, null);
+  }
+
+  /// Starts a node whose components run beside those of its process, and share one list of faults.
+  ///
+  /// @param components stays open when the node stops; null if the process has none
+  /// @throws IOException if the node fails to start for another reason than a full disk
+  public static NodeSupervisor start(
+      NodeConfiguration configuration,
+      Consumer<Throwable> onFatal,
+      @Nullable ComponentSupervisor components)
+      throws IOException {
+    var started = new NodeSupervisor(configuration, onFatal, components);
     started.startOrWait();
     return started;
   }
@@ -77,7 +95,8 @@ public final class NodeSupervisor implements Closeable {
                 if (!failed.getAndSet(true) && !tryRestart(failure)) {
                   onFatal.accept(failure);
                 }
-              });
+              },
+              components);
     } catch (IOException e) {
       if (!failed.getAndSet(true) && !restartIfDiskFull(e)) {
         throw e;

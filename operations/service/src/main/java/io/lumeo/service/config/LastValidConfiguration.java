@@ -23,6 +23,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Function;
 
 /// Finds the last valid version of a configuration whose files are unusable.
 ///
@@ -116,6 +117,11 @@ public record LastValidConfiguration(Path file, boolean isInPool, ProcessEnviron
     }
   }
 
+  /// Creates the directory for copies in the user's cache; empty if no cache is writable.
+  public static Optional<Path> createCacheDirectory(Function<String, Optional<String>> variables) {
+    return CacheDirectory.of(variables, "configurations").create();
+  }
+
   private interface SourceReader {
     Optional<List<ConfigSourceFile>> read() throws IOException;
   }
@@ -177,7 +183,7 @@ public record LastValidConfiguration(Path file, boolean isInPool, ProcessEnviron
   private Optional<Path> directory() {
     return isInPool
         ? Optional.of(file.resolveSibling(PoolConfigFiles.STATE))
-        : CacheDirectory.of(environment.environment(), "configurations").create();
+        : createCacheDirectory(environment.environment());
   }
 
   private String poolRecordName() {
