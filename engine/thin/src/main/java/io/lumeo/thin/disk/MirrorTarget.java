@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributeView;
 import java.nio.file.attribute.FileTime;
 import java.time.Instant;
-import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
@@ -19,6 +19,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The directory that a pool is being moved to. Until the pool [requires][#require] it, its errors
@@ -38,8 +39,8 @@ public final class MirrorTarget {
       Executors.newCachedThreadPool(
           Thread.ofPlatform().name("lumeo-move-target").daemon().factory());
 
-  /// The calls of all moves that are abandoned and still running, with their directories.
-  private static final Map<CompletableFuture<?>, Path> ABANDONED = new ConcurrentHashMap<>();
+  /// The calls of all moves that are abandoned and still running.
+  private static final Set<AbandonedCall> ABANDONED = ConcurrentHashMap.newKeySet();
 
   private final Path directory;
   private final Ticker ticker;
@@ -49,6 +50,8 @@ public final class MirrorTarget {
   private volatile @Nullable IOException failure;
   private volatile boolean isUnresponsive;
   private volatile boolean isRequired;
+
+  private record AbandonedCall(CompletableFuture<?> call, Path directory) {}
 
   /// How long one call may take while the target still answers others.
   public enum Deadline {
@@ -124,7 +127,7 @@ public final class MirrorTarget {
   ///   directory is still running, which could damage a new copy
   /// @throws IOException if the query fails
   public <T> T query(Deadline deadline, TargetQuery<T> query) throws IOException {
-    if (isUnresponsive || (!isRequired && ABANDONED.containsValue(directory))) {
+    if (isUnresponsive || (!isRequired && abandonedCalls().findAny().isPresent())) {
       throw unresponsive();
     }
     var call = start(query);
@@ -154,11 +157,7 @@ public final class MirrorTarget {
 
   /// Runs a cleanup when no abandoned call is running, which is usually now.
   public void afterAbandonedCalls(Runnable cleanup) {
-    var calls =
-        ABANDONED.entrySet().stream()
-            .filter(call -> call.getValue().equals(directory))
-            .map(Map.Entry::getKey)
-            .toArray(CompletableFuture<?>[]::new);
+    var calls = abandonedCalls().toArray(CompletableFuture<?>[]::new);
     var _ = CompletableFuture.allOf(calls).whenComplete((_, _) -> cleanup.run());
   }
 
@@ -272,9 +271,14 @@ public final class MirrorTarget {
       LOG.log(
           System.Logger.Level.WARNING, "the move fails, because {0} does not answer", directory);
     }
-    ABANDONED.put(call, directory);
-    var _ = call.whenComplete((_, _) -> ABANDONED.remove(call));
+    var abandoned = new AbandonedCall(call, directory);
+    ABANDONED.add(abandoned);
+    var _ = call.whenComplete((_, _) -> ABANDONED.remove(abandoned));
     return true;
+  }
+
+  private Stream<CompletableFuture<?>> abandonedCalls() {
+    return ABANDONED.stream().filter(it -> it.directory.equals(directory)).map(AbandonedCall::call);
   }
 
   private StorageException unresponsive() {
