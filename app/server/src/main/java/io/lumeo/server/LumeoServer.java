@@ -132,6 +132,7 @@ public final class LumeoServer implements AutoCloseable {
   private synchronized LumeoServer startComponents(boolean isFirstStart) throws IOException {
     try {
       if (pool.isPresent()) {
+        supervisor.supervise("NBD socket", pool.get()::restoreSocket);
         var tcp = supervisor.supervise("NBD listener", pool.get()::listenOnTcp);
         if (isFirstStart) {
           tcp.requireFirstRun();

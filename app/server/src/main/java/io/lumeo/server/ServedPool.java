@@ -78,6 +78,9 @@ public final class ServedPool implements Closeable {
 
   private volatile boolean closing;
 
+  /// Keeps the socket from being restored in a directory that the pool is leaving.
+  private final Object socketLock = new Object();
+
   /// Takes over a pool that is open; the caller closes it if this fails.
   private ServedPool(
       ServerOptions options,
@@ -204,6 +207,13 @@ public final class ServedPool implements Closeable {
       throw full;
     } catch (IOException other) {
       failure.addSuppressed(other);
+    }
+  }
+
+  /// Creates the Unix socket again if it has been deleted.
+  void restoreSocket() throws IOException {
+    synchronized (socketLock) {
+      nbd.restoreSockets();
     }
   }
 
@@ -435,6 +445,12 @@ public final class ServedPool implements Closeable {
 
   /// Serves the pool from its new directory. Clients stay connected.
   void commit(PoolDirectoryMove move) throws IOException {
+    synchronized (socketLock) {
+      switchTo(move);
+    }
+  }
+
+  private void switchTo(PoolDirectoryMove move) throws IOException {
     var moved = options.movedTo(move.target());
     var old = options.nbd().socket();
     move.commit();

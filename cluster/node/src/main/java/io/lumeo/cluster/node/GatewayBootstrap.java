@@ -87,6 +87,7 @@ final class GatewayBootstrap implements NodeHealthReporter {
     var components = node.register(new GatewayComponents(configuration, node.supervisor()));
     var started = new GatewayBootstrap(network, nbd, components);
 
+    components.supervise("NBD socket", nbd::restoreSockets);
     started.serveOverTcp(gateway, configuration, role);
     var s3 = role.s3();
     if (s3 != null) {
@@ -156,7 +157,11 @@ final class GatewayBootstrap implements NodeHealthReporter {
         "NBD port",
         () -> {
           var bound =
-              nbd.addresses().getLast() instanceof InetSocketAddress open
+              nbd.addresses().stream()
+                          .filter(InetSocketAddress.class::isInstance)
+                          .findAny()
+                          .orElse(null)
+                      instanceof InetSocketAddress open
                   ? open
                   : nbd.listen(NodeConfigParser.resolve("nbd_address", tcp), tls);
           // Each time, because an administrator may replace the certificate.

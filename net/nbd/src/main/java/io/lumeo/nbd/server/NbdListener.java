@@ -114,6 +114,18 @@ final class NbdListener {
     }
   }
 
+  /// Stops accepting, and leaves the path to whoever has it now.
+  void abandon() throws IOException {
+    channel.close();
+  }
+
+  /// Whether it is a Unix socket whose file has been deleted or replaced by another kind of file.
+  boolean hasLostFile() throws IOException {
+    return channel.isOpen()
+        && address instanceof UnixDomainSocketAddress unix
+        && !isSocket(unix.getPath());
+  }
+
   private void run(Acceptor accept) {
     while (channel.isOpen()) {
       try {

@@ -187,11 +187,16 @@ public final class NbdServer implements Closeable {
       throws IOException {
     requireTlsIfRemote(address, tls);
     var listener = NbdListener.open(address, false);
+    add(listener, tlsFor(address, tls));
+    return (InetSocketAddress) listener.address();
+  }
+
+  private void add(NbdListener listener, @Nullable NbdTlsAcceptor tls) throws IOException {
     synchronized (connections) {
       if (!closed) {
         listeners.add(listener);
-        serve(listener, tlsFor(address, tls));
-        return (InetSocketAddress) listener.address();
+        serve(listener, tls);
+        return;
       }
     }
     listener.close();
@@ -215,6 +220,24 @@ public final class NbdServer implements Closeable {
     serve(fresh, null);
     listeners.removeAll(old);
     old.forEach(NbdListener::close);
+  }
+
+  /// Creates each [shared][Builder#listenShared] socket again whose file has been deleted, as by a
+  /// cleaner of temporary files. Clients stay connected. Do not call it during [#moveSocket].
+  ///
+  /// @throws IOException if a socket cannot be created
+  public void restoreSockets() throws IOException {
+    for (var lost : List.copyOf(listeners)) {
+      if (lost.hasLostFile()) {
+        add(NbdListener.open(lost.address(), true), null);
+        listeners.remove(lost);
+        lost.abandon();
+        LOG.log(
+            Level.WARNING,
+            "the socket {0} was deleted, and has been created again",
+            lost.address());
+      }
+    }
   }
 
   /// Returns the counters since the start.

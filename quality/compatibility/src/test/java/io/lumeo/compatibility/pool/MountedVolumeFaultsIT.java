@@ -232,10 +232,11 @@ class MountedVolumeFaultsIT {
   /// New connections get no answer, while that of the device works.
   @Test
   void forceKeepsTheDataOfAWorkingVolumeWhoseServerIsSlowToAnswer() throws IOException {
-    sh("echo kept >mnt/f; mv pool/nbd.sock pool/away");
+    sh("echo kept >mnt/f; ln pool/nbd.sock pool/away");
     try (var silent = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
         var _ = Files.newInputStream(scratch.resolve("mnt/f"))) {
-      silent.bind(UnixDomainSocketAddress.of(scratch.resolve("pool/nbd.sock")));
+      silent.bind(UnixDomainSocketAddress.of(scratch.resolve("pool/silent")));
+      sh("mv pool/silent pool/nbd.sock");
       assertThat(expectExit(7, "volume umount v --force --yes")).doesNotContain("disconnected");
     } finally {
       sh("mv pool/away pool/nbd.sock");
