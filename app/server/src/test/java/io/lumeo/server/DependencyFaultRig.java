@@ -6,16 +6,20 @@ import static io.lumeo.server.ServerDependency.CONFIGURATION;
 import static io.lumeo.server.ServerDependency.CONFIGURATION_DROP_IN;
 import static io.lumeo.server.ServerDependency.METRICS_PORT;
 import static io.lumeo.server.ServerDependency.NBD_PORT;
+import static io.lumeo.server.ServerDependency.NBD_SOCKET;
 import static io.lumeo.server.ServerDependency.OTHER_SYSTEM;
 import static io.lumeo.server.ServerDependency.POSTGRESQL;
 import static io.lumeo.server.ServerDependency.REPOSITORY;
 import static io.lumeo.server.ServerDependency.SECRET_FILE;
+import static io.lumeo.server.ServerDependency.STATE_FILE;
 import static io.lumeo.server.ServerDependency.TLS_PORT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
+import io.lumeo.common.UnixSockets;
 import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.rig.PostgresServer;
 import io.lumeo.testing.rig.SmallTmpfs;
 import java.io.Closeable;
@@ -97,9 +101,20 @@ final class DependencyFaultRig implements Closeable {
   }
 
   /// Makes the dependency fail until the result is closed.
-  Closeable inject(ServerDependency.Fault fault) throws IOException {
+  Closeable inject(ServerDependency.Cell cell) throws IOException {
+    var fault = cell.fault();
     if (Set.of(API_PORT, TLS_PORT, NBD_PORT, METRICS_PORT).contains(dependency)) {
       return takePort(fault);
+    }
+    if (dependency == NBD_SOCKET) {
+      shell(fault == ServerDependency.Fault.MISSING ? "rm $0" : "touch $0.new; mv $0.new $0");
+      return () -> {
+        shell("[ ! -f $0 ] || rm $0");
+        Awaitility.await()
+            .dontCatchUncaughtExceptions()
+            .atMost(TestTimeouts.HANG)
+            .until(() -> UnixSockets.isListening(directory.resolve(dependency.file)));
+      };
     }
     if (dependency.file.isEmpty()) {
       return endpoint.inject(fault);
@@ -107,7 +122,9 @@ final class DependencyFaultRig implements Closeable {
     // Other processes change the files, because closing one here would drop the server's locks.
     return switch (fault) {
       case MISSING -> {
-        shell("mv $0 $0.saved");
+        // The server would replace the state within a second, too soon to observe the fault.
+        boolean staysMissing = dependency == STATE_FILE && !cell.atStart();
+        shell("mv $0 $0.saved" + (staysMissing ? "; ln -s absent/file $0" : ""));
         yield () -> shell("[ -e $0 ] || mv $0.saved $0");
       }
       case CORRUPT -> {

@@ -117,9 +117,9 @@ final class DependencyFaultRunner {
           Files.writeString(
               rig.file(), Files.readString(rig.file()).replace("name: db", "name: none"));
         }
-        expectFault(server, rig.inject(cell.fault()));
+        expectFault(server, rig.inject(cell));
         if (cell.fault() == ServerDependency.Fault.HANGING) {
-          try (var _ = rig.inject(cell.fault())) {
+          try (var _ = rig.inject(cell)) {
             server.expectNamed();
             server.stop();
           }
@@ -127,7 +127,7 @@ final class DependencyFaultRunner {
         return;
       }
     }
-    var fault = rig.inject(cell.fault());
+    var fault = rig.inject(cell);
     try (var server = new Server()) {
       expectFault(server, fault);
     }
@@ -205,14 +205,15 @@ final class DependencyFaultRunner {
                                   + name
                                   + "|BackupFailed|HostDown|ChannelFailing|AuditLogBroken")
                           .asPredicate()));
-      for (var command : List.of("pool list", "doctor")) {
-        until(
-            "a warning by " + command,
-            () ->
-                Pattern.compile(name + ".* is failing|valid token")
-                    .matcher(LumeoInProcess.run(command + " --dir DIR", rig.pool()).output())
-                    .find());
-      }
+      until("a warning by status", () -> prints("pool list", name + ".* is failing"));
+      until("a problem in doctor", () -> prints("doctor", "(CRITICAL|WARNING) +" + name));
+    }
+
+    /// Without a valid token, a command can report only that.
+    private boolean prints(String command, String pattern) {
+      return Pattern.compile(pattern + "|valid token")
+          .matcher(LumeoInProcess.run(command + " --dir DIR", rig.pool()).output())
+          .find();
     }
 
     void expectFlushes() {

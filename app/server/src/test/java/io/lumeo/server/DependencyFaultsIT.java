@@ -34,7 +34,6 @@ class DependencyFaultsIT {
       Set.of(
           // The pool's own files.
           "ServedPool.directory",
-          "ServedPool.socket",
           // Other addresses of OTHER_SYSTEM; UnreliableHostTest makes their commands fail and hang.
           "RemoteLvm.destination",
           "HostShell.destination",

@@ -26,7 +26,8 @@ enum ServerDependency {
       "audit/audit.jsonl",
       "AuditSettings.file"),
   AUDIT_ANCHOR("ok, ok, ok, directory|state", "anchor/anchor", "AuditSettings.anchor"),
-  /// These two are on the pool's own disk.
+  /// These three are on the pool's own disk.
+  NBD_SOCKET("-/ok, -/NBD socket, -, -", "pool/nbd.sock", "ServedPool.socket"),
   TOKEN("ok, token, -, -", "pool/token"),
   SERVER_INFO("-/ok, ok, -, -", "pool/server.json"),
   /// A port is missing if another process has it, and hangs if that process never answers.

@@ -21,6 +21,7 @@ import io.lumeo.configuration.ConfigurationLoader;
 import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.SecretReader;
 import io.lumeo.configuration.settings.HostSettings;
+import io.lumeo.configuration.settings.RepositorySettings;
 import io.lumeo.configuration.syntax.ConfigError;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
@@ -334,7 +335,7 @@ public final class Agent implements AutoCloseable {
                   faults.add(
                       Problem.of(
                               ProblemCode.BACKUP_FAILED,
-                              "repository " + backups.repository().address(),
+                              RepositorySettings.componentOf(backups.repository().address()),
                               reason)
                           .withArguments(
                               Map.of(

@@ -5,6 +5,7 @@ import io.lumeo.common.supervisor.ComponentSupervisor;
 import io.lumeo.common.supervisor.SupervisedComponent;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.SecretReader;
+import io.lumeo.configuration.settings.RepositorySettings;
 import io.lumeo.copies.objects.ObjectStores;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -49,7 +50,8 @@ final class DependencyProbes implements AutoCloseable {
     for (var repository : configuration.allRepositories()) {
       if (!ObjectStores.isBucket(repository.address())) {
         actions.put(
-            "repository " + repository.address(), () -> touch(Path.of(repository.address())));
+            RepositorySettings.componentOf(repository.address()),
+            () -> touch(Path.of(repository.address())));
       }
     }
     Stream.concat(

@@ -103,4 +103,9 @@ public record RepositorySettings(
     return new RepositorySettings(
         name, address, password, accessKeyId, secretAccessKey, region, uploadLimit);
   }
+
+  /// Returns the name of the server's component for the repository at an address.
+  public static String componentOf(String address) {
+    return "repository " + address;
+  }
 }

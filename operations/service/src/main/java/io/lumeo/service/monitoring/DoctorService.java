@@ -16,6 +16,7 @@ import io.lumeo.reports.doctor.HealthCheckReport;
 import io.lumeo.reports.doctor.HealthChecker;
 import io.lumeo.service.ObservedSystem;
 import io.lumeo.service.ServiceContext;
+import io.lumeo.service.config.PoolConfigFiles;
 import io.lumeo.service.policy.BackupHealthCheck;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.IoExceptionMapper;
@@ -23,6 +24,7 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.ProblemCollector;
 import io.lumeo.storage.health.RemedyAdvisor;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -61,9 +63,8 @@ public record DoctorService(ServiceContext context) {
   /// @throws IOException if the configuration is unreadable or invalid
   public DoctorResult examine(String name) throws StorageSystemException, IOException {
     var known = new ArrayList<>(context.observer().attachmentProblems(name));
-    // The systems and their backups are examined afresh.
     context.observer().serverFaults(name).stream()
-        .filter(it -> it.code() != ProblemCode.HOST_DOWN && it.code() != ProblemCode.BACKUP_FAILED)
+        .filter(it -> !isExaminedAfresh(it, name))
         .forEach(known::add);
     if (known.stream().allMatch(it -> it.code() == ProblemCode.LVM_SCANS_VOLUMES)) {
       return withProblems(examineSystems(name), known);
@@ -82,6 +83,19 @@ public record DoctorService(ServiceContext context) {
                             "the storage and its backups were not checked, because they did not answer within %d s; fix the problems above first"
                                 .formatted(OUTAGE_TIMEOUT.toSeconds()))));
     return withProblems(systems, known);
+  }
+
+  /// The systems and their backups are examined, unless only a pool is selected whose server takes
+  /// them from a file elsewhere.
+  private boolean isExaminedAfresh(Problem fault, String name) {
+    return (fault.code() == ProblemCode.HOST_DOWN || fault.code() == ProblemCode.BACKUP_FAILED)
+        && (!name.isEmpty()
+            || context
+                .observer()
+                .selector()
+                .directory()
+                .filter(pool -> Files.notExists(pool.resolve(PoolConfigFiles.FILE)))
+                .isEmpty());
   }
 
   /// Adds the problems that no system has reported.

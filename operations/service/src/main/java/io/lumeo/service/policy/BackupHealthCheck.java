@@ -12,6 +12,7 @@ import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.BackupSettings;
+import io.lumeo.configuration.settings.RepositorySettings;
 import io.lumeo.copies.backup.BackupCatalog;
 import io.lumeo.copies.backup.VolumeBackup;
 import io.lumeo.problem.Problem;
@@ -40,6 +41,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /// Checks that a system's backups are still where its volumes say, and that its policies can make
@@ -54,6 +56,7 @@ public record BackupHealthCheck(ServiceContext context) {
   public List<Problem> examine(Configuration configuration, Inventory inventory)
       throws StorageSystemException {
     var checks = new LinkedHashMap<Destination, Future<List<Problem>>>();
+    var isStuck = stuckRepositories();
     for (var policy : configuration.policies()) {
       var volumes =
           policy.enabled()
@@ -67,7 +70,9 @@ public record BackupHealthCheck(ServiceContext context) {
         var at =
             new Destination(
                 inventory.system(), policy.id(), settings.name(), ProblemCode.BACKUP_FAILED);
-        checks.put(at, start(() -> examineRepository(at, destinations, settings, volumes)));
+        if (!isStuck.test(settings.repository().address())) {
+          checks.put(at, start(() -> examineRepository(at, destinations, settings, volumes)));
+        }
       }
       for (var settings : policy.copies()) {
         var at =
@@ -106,11 +111,15 @@ public record BackupHealthCheck(ServiceContext context) {
     var location = host.settings().location();
     boolean isLocal = location.isDefault() || location.mountDirectory().isPresent();
     var problems = new CopyOnWriteArrayList<Problem>();
+    var isStuck = stuckRepositories();
     for (var settings :
         ScrubRun.repositories(
             configuration.map(Configuration::allRepositories).orElse(List.of()),
             catalog,
             inventory)) {
+      if (isStuck.test(settings.address())) {
+        continue;
+      }
       await(
           start(() -> {
             try (var session =
@@ -174,11 +183,13 @@ public record BackupHealthCheck(ServiceContext context) {
         || volumes.stream().allMatch(volume -> VolumeTags.lastBackupIn(volume.tags()).isEmpty())) {
       return volumes;
     }
+    var isStuck = stuckRepositories();
     var vanished =
         await(
             start(() ->
                 new BackupCatalog(state, context::warn)
                     .read().lastBackups().stream()
+                        .filter(last -> !isStuck.test(last.address()))
                         .filter(LastBackupRecorder::hasVanished)
                         .collect(Collectors.groupingBy(BackupCatalog.LastBackup::volume))),
             LISTING_TIMEOUT,
@@ -196,6 +207,17 @@ public record BackupHealthCheck(ServiceContext context) {
           return volume.withTags(tags);
         })
         .toList();
+  }
+
+  /// Selects the addresses that the server already reports as stuck. A lookup that queues behind
+  /// the server's cannot be killed, so it would keep this process from exiting.
+  private Predicate<String> stuckRepositories() {
+    var stuck =
+        context.observer().serverFaults("").stream()
+            .filter(fault -> fault.code() == ProblemCode.COMPONENT_FAILED)
+            .map(fault -> fault.argument("component"))
+            .collect(Collectors.toSet());
+    return address -> stuck.contains(RepositorySettings.componentOf(address));
   }
 
   /// @param failure the code to report if it is unusable
