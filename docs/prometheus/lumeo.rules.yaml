@@ -36,8 +36,8 @@ groups:
           threshold: "1"
         annotations:
           summary: "Pool {{ $labels.vg }}/{{ $labels.pool }} on {{ $labels.host }} is out of space"
-          description: "Writes that need new space block, and fail after a timeout unless the pool is extended. File systems in the pool may then become read-only."
-          next_steps: "Extend the pool, or delete unneeded snapshots.\nlumeo doctor --system '{{ $labels.host }}' # read-only"
+          description: "Writes that need new space block, and fail after a timeout unless space becomes available. File systems in the pool may then become read-only."
+          next_steps: "Extend the pool, free space on its disk if that is full, or delete unneeded snapshots.\nlumeo doctor --system '{{ $labels.host }}' # read-only"
       - alert: PoolNeedsCheck
         expr: "lumeo_thin_pool_state{state=\"needs_check\"} >= 1"
         labels:
@@ -236,7 +236,7 @@ groups:
           threshold: "0.9"
         annotations:
           summary: "The disk under pool {{ $labels.vg }}/{{ $labels.pool }} on {{ $labels.host }} is nearly full"
-          description: "The pool's files take disk space as they are written. When the disk is full, writes to all volumes fail, even if the pool is not full."
+          description: "The pool's files take disk space as they are written. When the disk is full, writes wait and then fail, even if the pool is not full, unless the pool has reserved its space."
           next_steps: "Free or add space on the disk that holds the pool's files.\nlumeo doctor --system '{{ $labels.host }}' # read-only"
       - alert: PoolDiskFull
         expr: "lumeo_thin_pool_disk_used_ratio >= 0.95"
@@ -245,7 +245,7 @@ groups:
           threshold: "0.95"
         annotations:
           summary: "The disk under pool {{ $labels.vg }}/{{ $labels.pool }} on {{ $labels.host }} is nearly full"
-          description: "The pool's files take disk space as they are written. When the disk is full, writes to all volumes fail, even if the pool is not full."
+          description: "The pool's files take disk space as they are written. When the disk is full, writes wait and then fail, even if the pool is not full, unless the pool has reserved its space."
           next_steps: "Free or add space on the disk that holds the pool's files.\nlumeo doctor --system '{{ $labels.host }}' # read-only"
       - alert: SnapshotFull
         expr: "lumeo_snapshot_cow_used_ratio >= 0.7"
@@ -797,7 +797,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "A mounted file system is waiting for its server: {{ $labels.object }} on {{ $labels.host }}"
-          description: "Programs that use the file system hang, and continue when the server is reachable again."
+          description: "Programs that use the file system hang, and continue when the server is reachable again. After ten minutes without a server, their I/O fails."
           next_steps: "lumeo doctor --system '{{ $labels.host }}' # read-only"
       - alert: MountUnsupervised
         expr: "lumeo_problem{code=\"mount-unsupervised\"} >= 1"
@@ -1408,4 +1408,4 @@ groups:
         annotations:
           summary: "A component of the server has failed or is stuck: {{ $labels.component }}"
           description: "Volumes are still served, but whatever needs this component does not work. The server retries it, and needs no restart once the cause is fixed."
-          next_steps: "Fix the cause. The server retries the component by itself."
+          next_steps: "Fix the cause, which the doctor and the log name. The server retries the component by itself."

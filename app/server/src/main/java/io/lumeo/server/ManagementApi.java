@@ -116,7 +116,12 @@ final class ManagementApi implements Closeable {
       serveWithoutState(auditor);
     }
     if (!address.equals(wanted)) {
-      address = current.orElseThrow().rest.listen(wanted, null);
+      try {
+        address = current.orElseThrow().rest.listen(wanted, null);
+      } catch (StorageException.Busy e) {
+        throw new StorageException.Busy(
+            "%s; meanwhile it listens on port %d".formatted(e.getMessage(), address.getPort()));
+      }
     }
   }
 

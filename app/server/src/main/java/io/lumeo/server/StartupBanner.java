@@ -73,8 +73,12 @@ final class StartupBanner {
     var size = ByteSize.format(pool.dataSizeBytes());
     var summary =
         server.createdPool()
-            ? "Created a pool of %s (sparse) with %s blocks in %s.\n"
-                .formatted(size, ByteSize.format(pool.dataBlockSizeBytes()), location())
+            ? "Created a pool of %s (%s) with %s blocks in %s.\n"
+                .formatted(
+                    size,
+                    Boolean.TRUE.equals(pool.reserveSpace()) ? "reserved" : "sparse",
+                    ByteSize.format(pool.dataBlockSizeBytes()),
+                    location())
             : "Opened the pool in %s: %s of %s used, %s, %s.\n"
                 .formatted(
                     location(),

@@ -81,7 +81,10 @@ public final class BuiltInAlertRules {
       case POOL_READ_ONLY -> poolState("ro").remedies(DOCTOR);
       case POOL_OUT_OF_SPACE ->
           poolState("out_of_data")
-              .remedies(manual("Extend the pool, or delete unneeded snapshots."), DOCTOR);
+              .remedies(
+                  manual(
+                      "Extend the pool, free space on its disk if that is full, or delete unneeded snapshots."),
+                  DOCTOR);
       case POOL_NEEDS_CHECK -> poolState("needs_check").remedies(DOCTOR);
       case DEVICE_MISSING ->
           new RuleBuilder(new Gauge(Metric.VG_MISSING_PVS), COUNT)
@@ -363,7 +366,10 @@ public final class BuiltInAlertRules {
                   manual("Check whether the disk that holds the audit log is full."));
       case COMPONENT_FAILED ->
           flag(Metric.COMPONENT_FAILED, CRITICAL)
-              .remedies(manual("Fix the cause. The server retries the component by itself."));
+              .minutes(0, 1)
+              .remedies(
+                  manual(
+                      "Fix the cause, which the doctor and the log name. The server retries the component by itself."));
       case CHANNEL_FAILING ->
           new RuleBuilder(new Gauge(Metric.ALERT_CHANNEL_FAILING), FLAG)
               .above(warning(1))

@@ -175,7 +175,7 @@ final class SqliteEngine implements DatabaseEngine {
 
   @Override
   public String errorMessage(String reason) {
-    return "cannot read state database %s: %s; restore it from a backup or move it away"
+    return "cannot read state database %s: %s; restore it from a state backup, or move it away, which loses the accounts and the history, and stops the pruning of existing snapshots"
         .formatted(file, reason);
   }
 

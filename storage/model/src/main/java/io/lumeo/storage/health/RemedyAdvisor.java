@@ -171,7 +171,7 @@ public final class RemedyAdvisor {
   private static List<Remedy> freeDiskSpace(BackingFile file) {
     return List.of(
         Remedy.manual(
-            "Free or add space on the disk that holds %s; extending the pool does not help."
+            "Free or add space on the disk that holds %s; extending the pool does not help. The pool option reserve-space keeps other programs from taking its space."
                 .formatted(file.path())));
   }
 
