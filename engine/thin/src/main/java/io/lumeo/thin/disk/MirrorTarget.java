@@ -7,7 +7,6 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributeView;
 import java.nio.file.attribute.FileTime;
-import java.time.Instant;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -252,10 +251,11 @@ public final class MirrorTarget {
     }
   }
 
-  /// A change, because a cache could answer a query. Even an error is an answer.
+  /// Resets the access time: a change, because a cache could answer a query. Even an error is an
+  /// answer.
   private boolean touchDirectory() throws IOException {
     Files.getFileAttributeView(directory, BasicFileAttributeView.class, LinkOption.NOFOLLOW_LINKS)
-        .setTimes(FileTime.from(Instant.now()), null, null);
+        .setTimes(null, FileTime.fromMillis(0), null);
     return true;
   }
 
