@@ -3,7 +3,7 @@ import type { TestSpecification } from 'vitest/node';
 import { BaseSequencer } from 'vitest/node';
 
 /** The screenshots are taken before anything is changed, and the alerts are resolved before a write can raise one that only time ends. */
-const ORDER = ['pages', 'hostile', 'remedies', 'jobs', 'storage', 'third', 'backups'];
+const ORDER = ['pages', 'hostile', 'remedies', 'jobs', 'storage', 'third', 'backups', 'faults'];
 
 class InOrder extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
