@@ -236,8 +236,13 @@ public final class CrashingFileSystem extends FileSystem {
     }
 
     @Override
-    public Map<String, Object> readAttributes(Path path, String attributes, LinkOption... options) {
-      throw new UnsupportedOperationException();
+    public Map<String, Object> readAttributes(Path path, String attributes, LinkOption... options)
+        throws IOException {
+      if (DIRECTORY.startsWith(plain(path))) {
+        return Files.readAttributes(ROOTS_DIRECTORY, attributes);
+      }
+      existing(path);
+      return Files.readAttributes(ROOTS_FILE, attributes);
     }
 
     @Override
