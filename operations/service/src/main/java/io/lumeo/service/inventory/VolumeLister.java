@@ -177,7 +177,7 @@ public final class VolumeLister {
               return fields(
                   target,
                   names,
-                  new BackupHealthCheck(context)
+                  backupHealthCheck()
                       .withoutVanishedBackups(List.of(ref.resolve(names)), target)
                       .getFirst(),
                   tags);
@@ -212,7 +212,7 @@ public final class VolumeLister {
                   : List.of(
                       new SystemVolumes(
                           names,
-                          new BackupHealthCheck(context).withoutVanishedBackups(volumes, target),
+                          backupHealthCheck().withoutVanishedBackups(volumes, target),
                           counts(target, names.inventory(), volumes, exact)));
             });
   }
@@ -536,5 +536,9 @@ public final class VolumeLister {
 
   private static String formerName(VolumeNameResolver names, Volume trashed) {
     return names.ownerName(trashed).map(owner -> owner + "@").orElse("") + ownName(trashed);
+  }
+
+  private BackupHealthCheck backupHealthCheck() {
+    return new BackupHealthCheck(context, () -> context.observer().serverFaults(""));
   }
 }

@@ -201,7 +201,7 @@ public record DoctorService(ServiceContext context) {
     var problems = new ArrayList<>(report.problems());
     problems.addAll(copyOnWritePools(host.advisor(inventory, options)));
     if (configuration.isPresent()) {
-      for (var problem : new BackupHealthCheck(context).examine(configuration.get(), inventory)) {
+      for (var problem : backupHealthCheck().examine(configuration.get(), inventory)) {
         problems.add(
             problem.withRemedies(
                 List.of(
@@ -214,8 +214,7 @@ public record DoctorService(ServiceContext context) {
     var state = target.stateDirectory();
     if (state.isPresent()) {
       problems.addAll(
-          new BackupHealthCheck(context)
-              .examineRepositories(host, configuration, state.get(), inventory));
+          backupHealthCheck().examineRepositories(host, configuration, state.get(), inventory));
     }
     problems.sort(Comparator.comparing(Problem::severity).reversed());
     return new HealthCheckReport(report.system(), report.takenAt(), problems, report.gauges());
@@ -266,5 +265,9 @@ public record DoctorService(ServiceContext context) {
     } catch (IOException unknown) {
       return false;
     }
+  }
+
+  private BackupHealthCheck backupHealthCheck() {
+    return new BackupHealthCheck(context, () -> context.observer().serverFaults(""));
   }
 }

@@ -42,11 +42,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /// Checks that a system's backups are still where its volumes say, and that its policies can make
 /// more. It changes nothing, and does not wait for a destination that hangs.
-public record BackupHealthCheck(ServiceContext context) {
+///
+/// @param serverFaults asks the server which of its components are failing
+public record BackupHealthCheck(ServiceContext context, Supplier<List<Problem>> serverFaults) {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final Duration LISTING_TIMEOUT = Duration.ofSeconds(3);
 
@@ -213,7 +216,7 @@ public record BackupHealthCheck(ServiceContext context) {
   /// the server's cannot be killed, so it would keep this process from exiting.
   private Predicate<String> stuckRepositories() {
     var stuck =
-        context.observer().serverFaults("").stream()
+        serverFaults.get().stream()
             .filter(fault -> fault.code() == ProblemCode.COMPONENT_FAILED)
             .map(fault -> fault.argument("component"))
             .collect(Collectors.toSet());
