@@ -184,29 +184,15 @@ public final class ServedPool implements Closeable {
     try {
       return builder.start();
     } catch (IOException e) {
+      if (StorageException.OutOfSpace.isReportedBy(e)) {
+        throw new StorageException.OutOfSpace(e.getMessage() + "; free space on its file system");
+      }
       if (!(e instanceof BindException) && !(e.getCause() instanceof BindException)) {
-        requireSpaceForSocket(e);
         throw e;
       }
       throw new StorageException.Busy(
           "NBD: %s; stop the process that uses the address, or choose another with --socket"
               .formatted(e.getMessage()));
-    }
-  }
-
-  /// The JDK has no error code for a socket that a full disk refuses, so this creates a file.
-  private void requireSpaceForSocket(IOException failure) throws StorageException.OutOfSpace {
-    var socket = nbdSocket().orElse(null);
-    if (socket == null) {
-      return;
-    }
-    var probe = socket.resolveSibling(socket.getFileName() + ".probe");
-    try (var _ = FileDevice.create(probe, 0)) {
-      Files.delete(probe);
-    } catch (StorageException.OutOfSpace full) {
-      throw full;
-    } catch (IOException other) {
-      failure.addSuppressed(other);
     }
   }
 

@@ -1,5 +1,7 @@
 package io.lumeo.block;
 
+import io.lumeo.block.linux.Errno;
+import io.lumeo.block.linux.LinuxSyscalls;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.ProblemDescribingException;
@@ -62,6 +64,15 @@ public abstract sealed class StorageException extends IOException
     public static boolean isCauseOf(Throwable failure) {
       return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
           .anyMatch(OutOfSpace.class::isInstance);
+    }
+
+    /// Whether an exception of the JDK stands for `ENOSPC` or `EDQUOT`. The JDK keeps only the C
+    /// library's text of an error number. Checking the free space afterwards would miss a shortage
+    /// that has just ended, a quota, and a lack of inodes.
+    public static boolean isReportedBy(IOException failure) {
+      var text = String.valueOf(failure.getMessage());
+      return text.contains(LinuxSyscalls.strerror(Errno.ENOSPC))
+          || text.contains(LinuxSyscalls.strerror(Errno.EDQUOT));
     }
   }
 

@@ -290,6 +290,13 @@ public final class LinuxSyscalls {
     return callWithBuffer("write", descriptor, source);
   }
 
+  /// Returns the C library's text for an error number, in the locale of this process.
+  public static String strerror(int errno) {
+    return MemorySegment.ofAddress(callForLong(find("strerror"), errno, MemorySegment.NULL, 0, 0))
+        .reinterpret(Integer.MAX_VALUE)
+        .getString(0);
+  }
+
   static int callWithBuffer(String function, int descriptor, byte[] bytes) {
     try (var arena = Arena.ofConfined()) {
       var buffer = arena.allocateFrom(ValueLayout.JAVA_BYTE, bytes);

@@ -694,7 +694,7 @@ public final class VolumeCatalog implements Closeable {
     } catch (StorageException e) {
       throw e;
     } catch (IOException e) {
-      throw failure(e, bytes.length);
+      throw failure(e);
     }
   }
 
@@ -767,32 +767,10 @@ public final class VolumeCatalog implements Closeable {
   }
 
   /// Translates a write failure, identifying a full disk because the user can fix that.
-  private IOException failure(IOException cause, int lengthBytes) throws IOException {
-    var directory = file.toAbsolutePath().getParent();
-    if (directory != null
-        && Files.exists(directory)
-        && (Files.getFileStore(directory).getUsableSpace() < lengthBytes + 2 * BLOCK_BYTES
-            || !canAllocate(end + lengthBytes))) {
-      var full = diskFull();
-      full.initCause(cause);
-      return full;
-    }
-    return new IOException("cannot write %s: %s".formatted(file, cause.getMessage()), cause);
-  }
-
-  /// Tries it, because the free space says nothing about quotas or inodes, and little on Btrfs.
-  private boolean canAllocate(long lengthBytes) {
-    try (var dir = TrustedDirectory.openParentOf(file);
-        Closeable _ = () -> dir.delete(temporaryName())) {
-      dir.delete(temporaryName());
-      dir.createPinned(temporaryName()).close(); // unlike a channel, it identifies a lack of space
-      try (var device = dir.openDevice(temporaryName(), FileDevice.AccessMode.READ_WRITE)) {
-        device.reserve(0, lengthBytes + RESERVE_BYTES);
-      }
-      return true;
-    } catch (IOException e) {
-      return !(e instanceof StorageException.OutOfSpace); // the caller reports its own failure
-    }
+  private IOException failure(IOException cause) {
+    return StorageException.OutOfSpace.isReportedBy(cause)
+        ? diskFull()
+        : new IOException("cannot write %s: %s".formatted(file, cause.getMessage()), cause);
   }
 
   private StorageException diskFull() {

@@ -40,7 +40,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// An [ObjectStore] of files that only their owner can access. The directory is created by the
@@ -57,9 +56,6 @@ record DirectoryObjectStore(Path root, RateLimiter limiter, CacheDirectory cache
 
   /// Locks are smaller, and are written at any time.
   private static final int LARGE_BYTES = 64 << 10;
-
-  /// Java does not expose errno.
-  private static final Pattern DISK_FULL = Pattern.compile("No space left|[Qq]uota exceeded");
 
   /// A staged file that has not been written for this long has no writer.
   private static final Duration ABANDONED = Duration.ofHours(1);
@@ -246,9 +242,9 @@ record DirectoryObjectStore(Path root, RateLimiter limiter, CacheDirectory cache
     }
   }
 
-  /// The free space decides if the system's messages are translated.
+  /// A full network file system may report another error.
   private boolean isFull(IOException error, int neededBytes) {
-    return DISK_FULL.matcher(String.valueOf(error.getMessage())).find()
+    return StorageException.OutOfSpace.isReportedBy(error)
         || (Files.isWritable(root)
             && root.toFile().getTotalSpace() > 0
             && root.toFile().getUsableSpace() <= neededBytes);
