@@ -1,7 +1,7 @@
 package io.lumeo.cluster.store;
 
+import io.lumeo.block.AdaptiveLimit;
 import io.lumeo.block.StorageException;
-import io.lumeo.cluster.protocol.flow.AdaptiveLimit;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashSet;

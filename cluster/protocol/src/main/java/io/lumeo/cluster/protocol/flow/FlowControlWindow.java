@@ -1,5 +1,6 @@
 package io.lumeo.cluster.protocol.flow;
 
+import io.lumeo.block.AdaptiveLimit;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import java.time.Duration;

@@ -1,4 +1,4 @@
-package io.lumeo.cluster.protocol.flow;
+package io.lumeo.block;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
