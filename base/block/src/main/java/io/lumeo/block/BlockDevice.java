@@ -30,8 +30,9 @@ public interface BlockDevice extends Closeable {
     return false;
   }
 
-  /// Whether each write costs a network round trip, so that callers should keep several in flight.
-  default boolean isRemote() {
+  /// Whether each write waits for a disk or a network, so that callers should keep several in
+  /// flight.
+  default boolean hasBlockingWrites() {
     return false;
   }
 
@@ -108,6 +109,10 @@ public interface BlockDevice extends Closeable {
   default boolean tryRead(long offset, MemorySegment target) throws IOException {
     return false;
   }
+
+  /// Starts to load a range into the cache, without waiting for it, so that several reads overlap.
+  /// This is a hint: errors are left to the read.
+  default void prefetch(long offset, long lengthBytes) {}
 
   /// Preallocates the range, so that a later write there cannot run out of space. The content does
   /// not change. Does nothing if the device cannot run out of space or cannot reserve it.

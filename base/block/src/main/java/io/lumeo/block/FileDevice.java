@@ -8,6 +8,7 @@ import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -39,8 +40,12 @@ public final class FileDevice implements BlockDevice {
 
   private static final long BOUNCE_BYTES = 256 << 10;
 
-  /// The alignment of zero and discard requests to block devices; no logical block is larger.
-  private static final long DEVICE_ALIGNMENT_BYTES = 4096;
+  /// The alignment of direct I/O, and of zero and discard requests to block devices; no logical
+  /// block is larger.
+  static final long DEVICE_ALIGNMENT_BYTES = 4096;
+
+  /// The kernel reads no more than a device's readahead for one advice; this is its default.
+  private static final long PREFETCH_BYTES = 128 << 10;
 
   private static final int TYPE_MASK = 0170000;
   private static final int REGULAR_FILE = 0100000;
@@ -54,6 +59,11 @@ public final class FileDevice implements BlockDevice {
 
   /// The lock on the backing file or loop devices, set by [#lockExclusively].
   private volatile @Nullable DeviceLock relatedLock;
+
+  /// The same file with `O_DIRECT`, from its first use. Set under [#directLock].
+  private volatile @Nullable NativeFileHandle direct;
+
+  private final Object directLock = new Object();
 
   /// Held during each sync call, until its result is recorded.
   private final ReentrantLock flushLock = new ReentrantLock();
@@ -70,6 +80,7 @@ public final class FileDevice implements BlockDevice {
   private volatile boolean supportsZeroRange = true;
   private volatile boolean supportsNoWait = true;
   private volatile boolean supportsDsync = true;
+  private volatile boolean supportsDirect = true;
 
   private FileDevice(
       NativeFileHandle descriptor, boolean readOnly, boolean regular, long sizeBytes) {
@@ -321,7 +332,8 @@ public final class FileDevice implements BlockDevice {
           target.isNative() && (target.address() | offset | end) % DEVICE_ALIGNMENT_BYTES == 0;
       var aligned =
           isAligned ? target : arena.allocate(alignUp(end) - start, DEVICE_ALIGNMENT_BYTES);
-      long count = descriptor.readDirect(aligned, start);
+      var handle = directHandle();
+      long count = handle == null ? -Errno.EINVAL : handle.read(aligned, start);
       if (count == -Errno.EINVAL) {
         read(offset, target);
       } else if (count < 0) {
@@ -331,6 +343,50 @@ public final class FileDevice implements BlockDevice {
       } else if (!isAligned) {
         target.copyFrom(aligned.asSlice(offset - start, target.byteSize()));
       }
+    }
+  }
+
+  /// Returns null if the file system has no direct I/O.
+  private @Nullable NativeFileHandle directHandle() throws StorageException.Failed {
+    if (direct == null && supportsDirect) {
+      synchronized (directLock) {
+        if (direct == null) {
+          int flags = readOnly ? LinuxSyscalls.O_RDONLY : LinuxSyscalls.O_RDWR;
+          direct = descriptor.reopenDirect(flags).orElse(null);
+          supportsDirect = direct != null;
+        }
+      }
+    }
+    return direct;
+  }
+
+  /// Whether direct writes can be mixed with cached reads. Btrfs may then fail to drop a cached
+  /// page, and report that as an I/O error. Other file systems ignore `O_DIRECT`, or have rules of
+  /// their own.
+  boolean supportsDirectWrites() throws IOException {
+    if (readOnly
+        || sizeBytes % DEVICE_ALIGNMENT_BYTES != 0
+        || (regular && !descriptor.isOnExt4OrXfs())) {
+      return false;
+    }
+    return directHandle() != null;
+  }
+
+  /// Writes whole pages from an aligned native buffer, past the page cache if the file system can.
+  void writeDirect(long offset, MemorySegment pages) throws IOException {
+    write(Objects.requireNonNullElse(directHandle(), descriptor), offset, pages);
+  }
+
+  /// Makes reads load only the pages that they ask for.
+  void disableReadahead() {
+    var _ = descriptor.advise(0, 0, LinuxSyscalls.POSIX_FADV_RANDOM); // affects only the speed
+  }
+
+  @Override
+  public void prefetch(long offset, long lengthBytes) {
+    for (long done = 0; done < lengthBytes; done += PREFETCH_BYTES) {
+      long length = Math.min(PREFETCH_BYTES, lengthBytes - done);
+      var _ = descriptor.advise(offset + done, length, LinuxSyscalls.POSIX_FADV_WILLNEED);
     }
   }
 
@@ -363,26 +419,19 @@ public final class FileDevice implements BlockDevice {
       writeThroughBounce(offset, source, false);
       return;
     }
-    long count = descriptor.write(source, offset);
-    if (count != source.byteSize()) {
-      writeRest(offset, source, count);
-    }
+    write(descriptor, offset, source);
   }
 
-  /// Handles a first write that returned `count`: an error or a short write.
-  private void writeRest(long offset, MemorySegment source, long count) throws IOException {
+  private void write(NativeFileHandle handle, long offset, MemorySegment source)
+      throws IOException {
     long done = 0;
-    while (true) {
-      if (count >= 0) {
-        done += count;
-      } else {
+    do {
+      long count = handle.write(done == 0 ? source : source.asSlice(done), offset + done);
+      if (count < 0) {
         throw failure("write", offset + done, source.byteSize() - done, count);
       }
-      if (done == source.byteSize()) {
-        return;
-      }
-      count = descriptor.write(source.asSlice(done), offset + done);
-    }
+      done += count;
+    } while (done < source.byteSize());
   }
 
   private void writeThroughBounce(long offset, MemorySegment source, boolean durably)
@@ -511,17 +560,20 @@ public final class FileDevice implements BlockDevice {
     long start = regular ? offset : alignUp(offset);
     long end = regular ? offset + lengthBytes : alignDown(offset + lengthBytes);
     if (end <= start) {
-      writeZeroBytes(offset, lengthBytes);
+      writeZeroBytes(this, offset, lengthBytes);
       return;
     }
-    writeZeroBytes(offset, start - offset);
-    boolean zeroed =
-        (mode == WriteZeroesMode.MAY_PUNCH && punch(start, end - start))
-            || zeroRange(start, end - start);
-    if (!zeroed) {
-      writeZeroBytes(start, end - start);
+    writeZeroBytes(this, offset, start - offset);
+    if (!tryZero(start, end - start, mode)) {
+      writeZeroBytes(this, start, end - start);
     }
-    writeZeroBytes(end, offset + lengthBytes - end);
+    writeZeroBytes(this, end, offset + lengthBytes - end);
+  }
+
+  /// Zeroes a range without writing it; returns false if the host does not support that.
+  boolean tryZero(long offset, long lengthBytes, WriteZeroesMode mode) throws IOException {
+    return (mode == WriteZeroesMode.MAY_PUNCH && punch(offset, lengthBytes))
+        || zeroRange(offset, lengthBytes);
   }
 
   /// Preallocates the holes in the range. Does nothing on a block device.
@@ -541,11 +593,11 @@ public final class FileDevice implements BlockDevice {
     var _ = fallocate(0, "reserve space for", offset, lengthBytes);
   }
 
-  private static long alignUp(long offset) {
+  static long alignUp(long offset) {
     return alignDown(offset + DEVICE_ALIGNMENT_BYTES - 1);
   }
 
-  private static long alignDown(long offset) {
+  static long alignDown(long offset) {
     return offset & -DEVICE_ALIGNMENT_BYTES;
   }
 
@@ -580,14 +632,15 @@ public final class FileDevice implements BlockDevice {
     return true;
   }
 
-  private void writeZeroBytes(long offset, long lengthBytes) throws IOException {
+  static void writeZeroBytes(BlockDevice device, long offset, long lengthBytes) throws IOException {
     if (lengthBytes == 0) {
       return;
     }
     try (var arena = Arena.ofConfined()) {
-      var zeroes = arena.allocate(Math.min(BOUNCE_BYTES, lengthBytes));
+      var zeroes = arena.allocate(Math.min(BOUNCE_BYTES, lengthBytes), DEVICE_ALIGNMENT_BYTES);
       for (long done = 0; done < lengthBytes; done += zeroes.byteSize()) {
-        write(offset + done, zeroes.asSlice(0, Math.min(zeroes.byteSize(), lengthBytes - done)));
+        device.write(
+            offset + done, zeroes.asSlice(0, Math.min(zeroes.byteSize(), lengthBytes - done)));
       }
     }
   }
@@ -681,10 +734,21 @@ public final class FileDevice implements BlockDevice {
   public void close() throws IOException {
     try (var _ = relatedLock) {
       descriptor.close();
+    } finally {
+      closeDirect();
     }
   }
 
-  private void checkWritable() throws StorageException.ReadOnly {
+  private void closeDirect() throws IOException {
+    synchronized (directLock) {
+      var handle = direct;
+      if (handle != null) {
+        handle.close();
+      }
+    }
+  }
+
+  void checkWritable() throws StorageException.ReadOnly {
     if (readOnly) {
       throw new StorageException.ReadOnly(
           "%s is open read-only; open it for writing to change it".formatted(path()));

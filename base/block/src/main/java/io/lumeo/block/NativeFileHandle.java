@@ -44,11 +44,17 @@ class NativeFileHandle {
 
   /// Opens `path` with the `O_` flags of [LinuxSyscalls]. A new file gets mode 0600.
   NativeFileHandle(Path path, int flags) throws IOException {
-    this(path, path, flags);
+    this(open(path, path, flags), path);
+  }
+
+  private NativeFileHandle(int opened, Path path) {
+    this.fd = opened;
+    this.path = path;
+    this.fdCleanup = CLEANER.register(this, () -> LinuxSyscalls.close(opened));
   }
 
   /// Opens `openPath`, but uses `path` in messages.
-  private NativeFileHandle(Path path, Path openPath, int flags) throws IOException {
+  private static int open(Path path, Path openPath, int flags) throws IOException {
     int opened =
         (int)
             retryOnEintr(() ->
@@ -56,9 +62,7 @@ class NativeFileHandle {
     if (opened < 0) {
       throw opened == -Errno.EBUSY ? busyError(path) : openError(path, -opened);
     }
-    this.fd = opened;
-    this.path = path;
-    this.fdCleanup = CLEANER.register(this, () -> LinuxSyscalls.close(opened));
+    return opened;
   }
 
   /// Names the device's user if possible, and otherwise falls back to a generic message.
@@ -147,24 +151,37 @@ class NativeFileHandle {
     }
   }
 
-  /// Reads with `O_DIRECT`, through a temporary descriptor; `-EINVAL` if that is unsupported.
-  long readDirect(MemorySegment target, long offset) throws StorageException.Failed {
+  /// Opens the file again with `O_DIRECT`; empty if its file system does not support that.
+  Optional<NativeFileHandle> reopenDirect(int flags) throws StorageException.Failed {
     try {
       int direct =
           begin()
               ? LinuxSyscalls.open(
-                  procPath().toString(), LinuxSyscalls.O_DIRECT | LinuxSyscalls.O_CLOEXEC, 0)
+                  procPath().toString(),
+                  flags | LinuxSyscalls.O_DIRECT | LinuxSyscalls.O_CLOEXEC,
+                  0)
               : -Errno.EBADF;
-      if (direct == -Errno.EINVAL) {
-        return direct;
-      }
-      if (direct < 0) {
+      if (direct < 0 && direct != -Errno.EINVAL) {
         throw new StorageException.Failed(
             "cannot open %s for direct I/O: %s".formatted(path, Errno.describe(-direct)));
       }
-      long count = LinuxSyscalls.pread(direct, target, offset);
-      LinuxSyscalls.close(direct);
-      return count;
+      return direct < 0 ? Optional.empty() : Optional.of(new NativeFileHandle(direct, path));
+    } finally {
+      end();
+    }
+  }
+
+  boolean isOnExt4OrXfs() {
+    try {
+      return begin() && LinuxSyscalls.isOnExt4OrXfs(fd);
+    } finally {
+      end();
+    }
+  }
+
+  int advise(long offset, long lengthBytes, int advice) {
+    try {
+      return begin() ? LinuxSyscalls.fadvise(fd, offset, lengthBytes, advice) : -Errno.EBADF;
     } finally {
       end();
     }
@@ -314,7 +331,7 @@ class NativeFileHandle {
 
   /// Opens the same file again, with other flags.
   NativeFileHandle reopen(int flags) throws IOException {
-    return new NativeFileHandle(path, procPath(), flags);
+    return new NativeFileHandle(open(path, procPath(), flags), path);
   }
 
   FileStatus status() throws IOException {

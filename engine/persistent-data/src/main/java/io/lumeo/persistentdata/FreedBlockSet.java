@@ -60,6 +60,19 @@ public final class FreedBlockSet {
     return count;
   }
 
+  /// Returns the number of contiguous runs; one that spans bitmaps counts once for each.
+  public long runCount() {
+    long runs = 0;
+    for (var bits : bitsByBitmap.values()) {
+      long carry = 0;
+      for (long word : bits) {
+        runs += Long.bitCount(word & ~(word << 1 | carry));
+        carry = word >>> 63;
+      }
+    }
+    return runs;
+  }
+
   /// Visits the blocks in maximal contiguous runs.
   ///
   /// @throws IOException if the visitor fails

@@ -8,14 +8,15 @@ import java.util.concurrent.ArrayBlockingQueue;
 /// up to 1 MiB. Thread-safe.
 final class BlockBufferPool {
   static final long MAX_BYTES = 1 << 20;
-  private static final int MAX_IDLE = 16;
+  private static final long MAX_IDLE_BYTES = 16 << 20;
   private static final long ALIGNMENT = 4096;
 
   private final long bytes;
-  private final ArrayBlockingQueue<MemorySegment> idle = new ArrayBlockingQueue<>(MAX_IDLE);
+  private final ArrayBlockingQueue<MemorySegment> idle;
 
   BlockBufferPool(long dataBlockBytes) {
     this.bytes = Math.min(dataBlockBytes, MAX_BYTES);
+    this.idle = new ArrayBlockingQueue<>((int) (MAX_IDLE_BYTES / bytes));
   }
 
   /// Returns a buffer with undefined content. Return it with [#release].

@@ -1,14 +1,22 @@
 package io.lumeo.thin;
 
+import io.lumeo.thin.metadata.BlockMapping;
+
 /// Converts byte offsets to block numbers and offsets within blocks. A division costs as much as a
 /// tree lookup, so it uses a shift in the common case of a power-of-two block size.
 final class BlockGeometry {
   private static final int NO_SHIFT = -1;
 
+  /// The most that one batch transfers, unless a block is larger.
+  private static final long BATCH_BYTES = 1 << 20;
+
   private final long blockBytes;
+  private final boolean batches;
   private final int shift;
 
-  BlockGeometry(long blockBytes) {
+  /// @param batches whether a batch may have several blocks
+  BlockGeometry(long blockBytes, boolean batches) {
+    this.batches = batches;
     this.blockBytes = blockBytes;
     this.shift = Long.bitCount(blockBytes) == 1 ? Long.numberOfTrailingZeros(blockBytes) : NO_SHIFT;
   }
@@ -16,6 +24,27 @@ final class BlockGeometry {
   /// The block that holds the byte at `offset`, which is not negative.
   long block(long offset) {
     return shift == NO_SHIFT ? offset / blockBytes : offset >>> shift;
+  }
+
+  /// The first block that lies wholly at or after `offset`.
+  long endBlock(long offset) {
+    return block(offset + blockBytes - 1);
+  }
+
+  /// Translates an offset in a mapped virtual block to an offset on the data device.
+  long dataOffset(long mapping, long offset) {
+    return BlockMapping.dataBlock(mapping) * blockBytes + offsetInBlock(offset);
+  }
+
+  /// How much of a range is transferred together. A batch has at most 17 blocks, and ends with a
+  /// block or with the range.
+  long lengthOfFirstBatch(long offset, long lengthBytes) {
+    if (!batches || blockBytes >= BATCH_BYTES) {
+      return lengthInFirstBlock(offset, lengthBytes);
+    }
+    return lengthBytes <= BATCH_BYTES
+        ? lengthBytes
+        : BATCH_BYTES - offsetInBlock(offset + BATCH_BYTES);
   }
 
   /// Returns the position of `offset` within its block.

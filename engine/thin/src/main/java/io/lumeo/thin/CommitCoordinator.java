@@ -30,6 +30,9 @@ import org.jspecify.annotations.Nullable;
 /// one. Two groups then alternate, and each pays for three syncs. After a metadata commit the
 /// leader therefore waits briefly.
 ///
+/// **Flushes.** A device whose mappings are all durable needs only the data flush. Unless another
+/// caller of its group needs more, it leaves the mappings of other devices to a later commit.
+///
 /// **Shortages.** A sealed transaction that cannot be written for lack of space or memory is kept,
 /// as if its commit were slow. The next commit writes it again before it seals another.
 final class CommitCoordinator {
@@ -45,6 +48,9 @@ final class CommitCoordinator {
   /// The maximum time that a leader waits for other callers; the default of ext4's
   /// `max_batch_time`.
   private static final Duration MAX_BATCH_DELAY = Duration.ofMillis(15);
+
+  /// The most runs of freed blocks that a flush discards itself. Any device may have freed them.
+  private static final int MAX_DISCARDS_IN_FLUSH = 16;
 
   private static final int MAX_MEMORY_RETRIES = 100;
   private static final Duration MEMORY_RETRY_DELAY = Duration.ofMillis(100);
@@ -75,6 +81,9 @@ final class CommitCoordinator {
   private volatile StorageException.@Nullable OutOfSpace abandoned;
 
   private volatile boolean dataDirty;
+
+  /// The log's position after the last change of the pool other than a mapping.
+  private volatile long poolChangePosition;
 
   /// Null once it has run.
   private volatile @Nullable Runnable beforeFirstCommit;
@@ -162,7 +171,7 @@ final class CommitCoordinator {
 
   private void commitOrBeginShortage() throws IOException {
     try {
-      joinOrLead(BatchMode.IMMEDIATE);
+      joinOrLead(Purpose.PERIODIC);
     } catch (DiskFullException full) {
       disk.onRefusal(full.refusal); // which repeats the commit
     }
@@ -179,11 +188,26 @@ final class CommitCoordinator {
     }
   }
 
+  /// Makes all earlier data changes durable, and the metadata changes before `logPosition`.
+  void flush(long logPosition) throws IOException {
+    boolean isCommitted = pool.log.isCommitted(Math.max(logPosition, poolChangePosition));
+    try {
+      makeDurable(WaitLimit.AS_CONFIGURED, isCommitted ? Purpose.FLUSH_DATA : Purpose.FLUSH_ALL);
+    } finally {
+      pool.events.deliver();
+    }
+  }
+
+  /// Makes every flush include the changes before `logPosition`. Needs the metadata lock.
+  void requireForFlushes(long logPosition) {
+    poolChangePosition = logPosition;
+  }
+
   /// Like [#commit], for a change that cannot be taken back: only a stop ends its wait for space.
   /// Nothing is committed after that, which leaves the files as a killed process would.
   void commitChange() throws IOException {
     try {
-      makeDurable(WaitLimit.NONE);
+      makeDurable(WaitLimit.NONE, Purpose.COMMIT);
     } catch (StorageException.OutOfSpace e) {
       if (disk.isEnabled() && pool.mode() != PoolMode.READ_ONLY) {
         abandoned = e;
@@ -206,32 +230,42 @@ final class CommitCoordinator {
     return abandoned != null || (unwritten != null && disk.isFull());
   }
 
-  /// Whether the leader of a commit waits for other callers.
-  private enum BatchMode {
-    BATCH,
-    IMMEDIATE
+  /// Why a caller commits.
+  private enum Purpose {
+    /// A timer, which does not wait for other callers.
+    PERIODIC,
+    /// A change of the pool, which waits until the freed blocks are reusable.
+    COMMIT,
+    /// A flush of a device that has new mappings.
+    FLUSH_ALL,
+    /// A flush of a device that has none.
+    FLUSH_DATA
+  }
+
+  boolean hasTooMuchDirtyMetadata() {
+    return pool.metadata().dirtyBlockCount() > HARD_DIRTY_LIMIT;
   }
 
   /// Waits for a commit if too much metadata is dirty. The caller may hold stripe locks.
   void throttleDirtyMetadata() throws IOException {
-    if (pool.metadata().dirtyBlockCount() > HARD_DIRTY_LIMIT) {
+    if (hasTooMuchDirtyMetadata()) {
       makeDurable();
     }
   }
 
   /// Like [#commit], but delivers no events, so the caller may hold stripe locks.
   void makeDurable() throws IOException {
-    makeDurable(WaitLimit.AS_CONFIGURED);
+    makeDurable(WaitLimit.AS_CONFIGURED, Purpose.COMMIT);
   }
 
-  private void makeDurable(WaitLimit limit) throws IOException {
+  private void makeDurable(WaitLimit limit, Purpose purpose) throws IOException {
     for (int retries = 0; ; retries++) {
       try {
         var _ =
             disk.run(
                 limit,
                 () -> {
-                  joinOrLead(BatchMode.BATCH);
+                  joinOrLead(purpose);
                   return true;
                 });
         return;
@@ -244,30 +278,35 @@ final class CommitCoordinator {
     }
   }
 
-  private void joinOrLead(BatchMode batchMode) throws IOException {
+  private void joinOrLead(Purpose purpose) throws IOException {
+    boolean needsMetadata = purpose != Purpose.FLUSH_DATA;
     var own = new GroupCommitBatch();
     while (true) {
       var joined = next.compareAndExchange(null, own);
+      if (needsMetadata) {
+        (joined == null ? own : joined).requestMetadata();
+      }
       if (joined == null) {
-        lead(own, batchMode);
+        lead(own, purpose);
         return;
       }
-      if (joined.join()) {
+      if (joined.join() && (joined.commitsMetadata() || !needsMetadata)) {
         return;
       }
       pool.requireCommitted(); // if nothing was lost, the retry succeeds or reports the error
     }
   }
 
-  private void lead(GroupCommitBatch group, BatchMode batchMode) throws IOException {
+  private void lead(GroupCommitBatch group, Purpose purpose) throws IOException {
     PendingDiscard freed = null;
     boolean durable = false;
     pool.commitLock.lock();
     try {
-      awaitBatch(group, batchMode == BatchMode.BATCH ? expectedCallers : 1);
+      boolean waits = purpose == Purpose.COMMIT || purpose == Purpose.FLUSH_ALL;
+      awaitBatch(group, waits ? expectedCallers : 1);
       commitUnwritten();
       var start = clock.now();
-      var sealed = seal();
+      var sealed = seal(group.decideOnMetadata());
       freed = commitLocked(sealed);
       planNextBatch(group, sealed == null ? Duration.ZERO : Duration.between(start, clock.now()));
       pool.requireCommitted();
@@ -276,9 +315,28 @@ final class CommitCoordinator {
       pool.commitLock.unlock();
       group.complete(durable);
       if (freed != null) {
-        discardAndRelease(freed);
+        discardAndRelease(freed, purpose);
       }
     }
+  }
+
+  private void discardAndRelease(PendingDiscard freed, Purpose purpose) {
+    if (purpose == Purpose.FLUSH_ALL || purpose == Purpose.FLUSH_DATA) {
+      try {
+        if (freed.blocks().runCount() > MAX_DISCARDS_IN_FLUSH) {
+          clock.executor().execute(() -> discardInBackground(freed));
+          return;
+        }
+      } catch (OutOfMemoryError _) {
+        // Without a thread, the flush takes longer.
+      }
+    }
+    discardAndRelease(freed);
+  }
+
+  private void discardInBackground(PendingDiscard freed) {
+    discardAndRelease(freed);
+    pool.events.deliver();
   }
 
   private void commitUnwritten() throws IOException {
@@ -366,13 +424,15 @@ final class CommitCoordinator {
     }
   }
 
-  private PoolMetadata.@Nullable SealedCommit seal() throws IOException {
+  private PoolMetadata.@Nullable SealedCommit seal(boolean isNeeded) throws IOException {
     pool.lock();
     try {
       pool.requireReadable();
       var metadata = pool.metadata();
       sealedPosition = pool.log.position();
-      return !pool.isBroken() && metadata.isChanged() ? pool.runOrAbort(metadata::seal) : null;
+      return isNeeded && !pool.isBroken() && metadata.isChanged()
+          ? pool.runOrAbort(metadata::seal)
+          : null;
     } finally {
       pool.unlock();
     }

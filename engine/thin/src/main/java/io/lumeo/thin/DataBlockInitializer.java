@@ -33,6 +33,29 @@ final class DataBlockInitializer {
     target.asSlice(covered).fill((byte) 0);
   }
 
+  /// Returns whether a new block needs only `source` written to it, and then allocates the rest.
+  boolean preparePlainWrite(
+      DataBlockAllocator.Reservation block, long mapping, long offset, MemorySegment source)
+      throws IOException {
+    long blockOffset = offset - offset % blockBytes;
+    if (data instanceof BlockInitializingDevice && !originCovers(blockOffset)) {
+      return false;
+    }
+    if (source.byteSize() == blockBytes) {
+      return true;
+    }
+    long base = block.dataBlock() * blockBytes;
+    if (!canSkipZeroing(base, mapping, blockOffset)) {
+      return false;
+    }
+    // Clients are told that a write to a mapped block needs no further space. A full XFS refuses
+    // to allocate even a range that is reserved.
+    if (!block.isPreallocated() && !pool.options().reserveSpace()) {
+      data.allocate(base, blockBytes);
+    }
+    return true;
+  }
+
   /// Writes `source` into the new block and fills the rest from the shared block, from the external
   /// origin, or with zeroes.
   void fill(long newBlock, long mapping, long offset, MemorySegment source) throws IOException {
@@ -47,22 +70,12 @@ final class DataBlockInitializer {
       device.provision(newBlock, origin, before, source);
       return;
     }
-    if (source.byteSize() == blockBytes) {
-      data.write(base, source);
-      return;
-    }
-    if (canSkipZeroing(base, mapping, offset - before)) {
-      // Clients are told that a write to a mapped block needs no further space. A full XFS refuses
-      // to allocate even a range that is reserved.
-      if (!pool.options().reserveSpace()) {
-        data.allocate(base, blockBytes);
-      }
-      data.write(base + before, source);
-      return;
-    }
     var buffer = pool.buffers.acquire();
     try {
       if (blockBytes <= buffer.byteSize()) {
+        if (mapping != BlockMapping.HOLE && before > 0 && after < blockBytes) {
+          data.prefetch(BlockMapping.dataBlock(mapping) * blockBytes, blockBytes); // one request
+        }
         load(mapping, offset - before, 0, buffer.asSlice(0, before));
         MemorySegment.copy(source, 0, buffer, before, source.byteSize());
         load(mapping, offset - before, after, buffer.asSlice(after, blockBytes - after));

@@ -106,6 +106,11 @@ final class MappingLog {
     return next;
   }
 
+  /// Whether the changes before `end` are durable.
+  boolean isCommitted(long end) {
+    return end <= committed.position();
+  }
+
   /// Adds a change, or a gap for null. Returns the position after it.
   long append(@Nullable MappingLogRecord record) {
     var log = open;

@@ -3,6 +3,7 @@ package io.lumeo.thin;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.locks.LockSupport;
 
 /// A pool's clock and timer. Tests supply a simulated one to avoid waiting for timeouts.
@@ -10,6 +11,16 @@ public interface PoolClock {
 
   /// Returns the wall-clock time, used for creation times.
   Instant now();
+
+  /// Returns a monotonic time in nanoseconds, for measuring the disk.
+  default long nanoTime() {
+    return System.nanoTime();
+  }
+
+  /// Returns an executor for work that the caller need not do itself. By default it does.
+  default Executor executor() {
+    return Runnable::run;
+  }
 
   /// Runs `action` once after `delay`, on a thread owned by the clock. The action must not throw.
   /// Canceling does not stop an action that has started.

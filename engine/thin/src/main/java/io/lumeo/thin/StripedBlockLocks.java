@@ -35,6 +35,38 @@ final class StripedBlockLocks {
     return ((device.value() * 0x9E3779B9) >>> 28) * WINDOW;
   }
 
+  /// Locks the virtual blocks `[begin, end)` of a device, which are at most [#WINDOW].
+  RangeGuard lockRange(ThinDeviceId device, long begin, long end, boolean exclusive) {
+    int count = (int) (end - begin);
+    int first = (int) (begin & (WINDOW - 1));
+    int wrapped = Math.max(0, first + count - WINDOW);
+    var guard = new RangeGuard(count);
+    for (int i = 0; i < count; i++) {
+      var stripe = locks[window(device) + (i < wrapped ? i : first + i - wrapped)];
+      guard.stripes[i] = stripe;
+      guard.stamps[i] = exclusive ? stripe.writeLock() : stripe.readLock();
+    }
+    return guard;
+  }
+
+  /// The locked stripes of a range.
+  static final class RangeGuard implements AutoCloseable {
+    private final StampedLock[] stripes;
+    private final long[] stamps;
+
+    private RangeGuard(int count) {
+      stripes = new StampedLock[count];
+      stamps = new long[count];
+    }
+
+    @Override
+    public void close() {
+      for (int i = 0; i < stripes.length; i++) {
+        stripes[i].unlock(stamps[i]);
+      }
+    }
+  }
+
   /// Blocks all I/O to the devices until [WriteGuard#close].
   WriteGuard lockDevices(Iterable<ThinDeviceId> devices) {
     boolean[] windows = new boolean[WINDOWS];

@@ -34,6 +34,11 @@ final class SystemPoolClock implements PoolClock {
   }
 
   @Override
+  public Executor executor() {
+    return actions;
+  }
+
+  @Override
   public ScheduledTask schedule(Duration delay, Runnable action) {
     var future =
         timer.schedule(

@@ -4,8 +4,8 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
-import io.lumeo.thin.DiskSpaceWaiter.DiskFullException;
 import io.lumeo.thin.metadata.BlockMapping;
+import io.lumeo.thin.metadata.PoolMetadata;
 import io.lumeo.thin.metadata.ThinDeviceState;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
 
 /// A virtual disk that allocates blocks from a pool on first write. Thread-safe.
 ///
-/// Reads, and overwrites of unshared blocks, take one stripe's read lock and no pool-wide lock. A
-/// first write, or a write to a shared block, writes to a reserved block and then maps it, so a
-/// crash leaves the old or the new content, never another device's data. Discarded ranges read as
-/// zeroes, or from the external origin if there is one.
+/// Reads, and overwrites of unshared blocks, take only the read locks of their stripes. A first
+/// write, or a write to a shared block, writes to a reserved block and then maps it, so a crash
+/// leaves the old or the new content, never another device's data. Discarded ranges read as zeroes,
+/// or from the external origin if there is one.
 public final class ThinDevice implements BlockDevice {
   /// The number of virtual blocks unmapped per update, which bounds how long I/O is paused.
   public static final long UNMAP_STEP_BLOCKS = 16_384;
@@ -36,13 +36,14 @@ public final class ThinDevice implements BlockDevice {
   private final BlockGeometry grid;
   private final BlockDevice data;
   private final DataBlockInitializer content;
+  private final ThinDeviceReader reader;
   private final AtomicBoolean closed = new AtomicBoolean();
 
   private final boolean wasReverted;
   private volatile boolean survivesRestarts;
 
   /// The check applied to client writes.
-  private final WriteCheck boundsCheck = this::requireInBounds;
+  private final ThinDeviceWrite.RangeCheck boundsCheck = this::requireInBounds;
 
   private volatile @Nullable RangeAction unmapListener;
 
@@ -51,10 +52,11 @@ public final class ThinDevice implements BlockDevice {
     this.state = state;
     this.readOnly = readOnly || pool.options().readOnly();
     this.blockBytes = pool.dataBlockBytes();
-    this.grid = new BlockGeometry(blockBytes);
+    this.grid = pool.grid;
     this.data = pool.data();
     this.wasReverted = state.isReverted;
     this.content = new DataBlockInitializer(pool, state);
+    this.reader = new ThinDeviceReader(pool, state, this, content);
   }
 
   boolean belongsTo(ThinPool other) {
@@ -85,182 +87,40 @@ public final class ThinDevice implements BlockDevice {
   @Override
   public void read(long offset, MemorySegment target) throws IOException {
     checkRange(offset, target.byteSize());
-    if (grid.isInOneBlock(offset, target.byteSize())) {
-      readPiece(offset, target, true);
-      return;
-    }
-    readPieces(offset, target, true);
+    reader.read(offset, target, true);
   }
 
   @Override
   public void readUncached(long offset, MemorySegment target) throws IOException {
     checkRange(offset, target.byteSize());
-    readPieces(offset, target, false);
-  }
-
-  private void readPieces(long offset, MemorySegment target, boolean cached) throws IOException {
-    for (long done = 0; done < target.byteSize(); ) {
-      long length = grid.lengthInFirstBlock(offset + done, target.byteSize() - done);
-      readPiece(offset + done, target.asSlice(done, length), cached);
-      done += length;
-    }
-  }
-
-  private void readPiece(long offset, MemorySegment target, boolean cached) throws IOException {
-    long virtualBlock = grid.block(offset);
-    var stripe = stripe(virtualBlock);
-    long stamp = stripe.readLock();
-    long mapping = BlockMapping.HOLE;
-    try {
-      var metadata = pool.metadata(); // order matters: see exclusiveMapping
-      requireOpen();
-      mapping = metadata.lookup(state, virtualBlock);
-      if (mapping == BlockMapping.HOLE) {
-        content.readHole(offset, target);
-      } else if (cached) {
-        data.read(dataOffset(mapping, virtualBlock, offset), target);
-      } else {
-        data.readUncached(dataOffset(mapping, virtualBlock, offset), target);
-      }
-    } catch (IOException e) {
-      pool.onFailedIo(virtualBlock, mapping);
-      throw e;
-    } finally {
-      stripe.unlockRead(stamp);
-    }
+    reader.read(offset, target, false);
   }
 
   @Override
   public boolean tryRead(long offset, MemorySegment target) throws IOException {
     checkRange(offset, target.byteSize());
-    if (grid.isInOneBlock(offset, target.byteSize())) {
-      return tryReadPiece(offset, target);
-    }
-    for (long done = 0; done < target.byteSize(); ) {
-      long length = grid.lengthInFirstBlock(offset + done, target.byteSize() - done);
-      if (!tryReadPiece(offset + done, target.asSlice(done, length))) {
-        return false;
-      }
-      done += length;
-    }
-    return true;
-  }
-
-  private boolean tryReadPiece(long offset, MemorySegment target) throws IOException {
-    long virtualBlock = grid.block(offset);
-    var stripe = stripe(virtualBlock);
-    long stamp = stripe.tryReadLock();
-    if (stamp == 0) {
-      return false;
-    }
-    try {
-      var metadata = pool.metadata(); // order matters: see exclusiveMapping
-      requireOpen();
-      long mapping = metadata.lookupCached(state, virtualBlock);
-      if (mapping == BlockMapping.UNKNOWN) {
-        return false;
-      }
-      if (mapping == BlockMapping.HOLE) {
-        // Checked under the stripe lock: a rollback may just have set both the hole and the origin.
-        if (state.externalOrigin != null) {
-          return false;
-        }
-        target.fill((byte) 0);
-        return true;
-      }
-      return data.tryRead(dataOffset(mapping, virtualBlock, offset), target);
-    } finally {
-      stripe.unlockRead(stamp);
-    }
+    return reader.tryRead(offset, target);
   }
 
   // Writing
 
   @Override
   public void write(long offset, MemorySegment source) throws IOException {
-    writePieces(offset, source);
+    checkWritable(offset, source.byteSize());
+    newWrite(offset, source, boundsCheck).run();
     completeChange();
   }
 
   @Override
   public void writeThrough(long offset, MemorySegment source) throws IOException {
-    writePieces(offset, source);
+    checkWritable(offset, source.byteSize());
+    newWrite(offset, source, boundsCheck).run();
     flush();
   }
 
-  private void writePieces(long offset, MemorySegment source) throws IOException {
-    checkWritable(offset, source.byteSize());
-    if (source.byteSize() == 0) {
-      return; // would otherwise provision a block, possibly past the end of the device
-    }
-    if (grid.isInOneBlock(offset, source.byteSize())) {
-      writePiece(offset, source);
-      return;
-    }
-    for (long done = 0; done < source.byteSize(); ) {
-      long length = grid.lengthInFirstBlock(offset + done, source.byteSize() - done);
-      writePiece(offset + done, source.asSlice(done, length));
-      done += length;
-    }
-  }
-
-  /// Revalidates a write under the stripe lock, because the device may have changed while the write
-  /// was blocked.
-  @FunctionalInterface
-  private interface WriteCheck {
-    void require(long offset, long lengthBytes) throws IOException;
-  }
-
-  private void writePiece(long offset, MemorySegment source) throws IOException {
-    writePiece(offset, source, boundsCheck);
-  }
-
-  private void writePiece(long offset, MemorySegment source, WriteCheck writeCheck)
-      throws IOException {
-    if (overwritePiece(offset, source, writeCheck)) {
-      return;
-    }
-    try {
-      pool.throttleDirtyMetadata();
-      while (!pool.repeatWhileDiskIsFull(() -> writeToNewBlock(offset, source, writeCheck))) {
-        pool.awaitSpace(this::requireOpen);
-      }
-    } finally {
-      pool.deliverEvents();
-    }
-  }
-
-  /// Overwrites a mapped, unshared block in place. Returns false, with no effect, for any other
-  /// block.
-  private boolean overwritePiece(long offset, MemorySegment source, WriteCheck writeCheck)
-      throws IOException {
-    try {
-      return tryOverwrite(offset, source, writeCheck); // the common case allocates nothing
-    } catch (DiskFullException _) {
-      return pool.repeatWhileDiskIsFull(() -> tryOverwrite(offset, source, writeCheck));
-    }
-  }
-
-  private boolean tryOverwrite(long offset, MemorySegment source, WriteCheck writeCheck)
-      throws IOException {
-    long virtualBlock = grid.block(offset);
-    var stripe = stripe(virtualBlock);
-    long stamp = stripe.readLock();
-    long mapping = BlockMapping.HOLE;
-    try {
-      writeCheck.require(offset, source.byteSize());
-      mapping = exclusiveMapping(virtualBlock);
-      if (mapping == BlockMapping.HOLE) {
-        return false;
-      }
-      writeInPlace(dataOffset(mapping, virtualBlock, offset), source);
-      return true;
-    } catch (IOException e) {
-      pool.onFailedIo(virtualBlock, mapping);
-      throw e;
-    } finally {
-      stripe.unlockRead(stamp);
-    }
+  private ThinDeviceWrite newWrite(
+      long offset, MemorySegment source, ThinDeviceWrite.RangeCheck check) {
+    return new ThinDeviceWrite(pool, state, this, content, offset, source, check);
   }
 
   /// Checked under the stripe lock: a rollback or shrink may have reduced the size while the write
@@ -272,86 +132,12 @@ public final class ThinDevice implements BlockDevice {
     }
   }
 
-  /// The mapping of a block that can be overwritten in place, or [BlockMapping#HOLE]. The caller
-  /// holds the stripe.
-  private long exclusiveMapping(long virtualBlock) throws IOException {
-    // Order matters: a device lost in an abort must not be looked up in a commit that lacks it.
-    var metadata = pool.metadata();
-    requireOpen();
-    long mapping = metadata.lookup(state, virtualBlock);
-    return mapping == BlockMapping.HOLE || metadata.isShared(state, virtualBlock, mapping)
-        ? BlockMapping.HOLE
-        : mapping;
-  }
-
-  /// Provisions or unshares the block and writes to it. Returns false, with no effect, if the pool
-  /// has no space. Rechecks the mapping first, because another writer may have won the race.
-  private boolean writeToNewBlock(long offset, MemorySegment source, WriteCheck writeCheck)
-      throws IOException {
-    long virtualBlock = grid.block(offset);
-    var stripe = stripe(virtualBlock);
-    long stamp = stripe.writeLock();
-    long mapping = BlockMapping.HOLE;
-    try {
-      writeCheck.require(offset, source.byteSize());
-      var metadata = pool.metadata();
-      requireOpen();
-      mapping = metadata.lookup(state, virtualBlock);
-      boolean hole = mapping == BlockMapping.HOLE;
-      if (!hole && !metadata.isShared(state, virtualBlock, mapping)) {
-        writeInPlace(dataOffset(mapping, virtualBlock, offset), source);
-        return true;
-      }
-      var reservation = pool.reserve(state, hole);
-      if (reservation == null) {
-        return false;
-      }
-      boolean mapped = false;
-      try {
-        fill(reservation.dataBlock(), mapping, offset, source);
-        pool.markDataDirty();
-        mapped =
-            hole
-                ? pool.provision(virtualBlock, reservation)
-                : pool.unshare(virtualBlock, reservation, BlockMapping.dataBlock(mapping));
-      } finally {
-        if (!mapped) {
-          pool.cancel(reservation);
-        }
-      }
-      return mapped;
-    } catch (IOException e) {
-      pool.onFailedIo(virtualBlock, mapping);
-      throw e;
-    } finally {
-      stripe.unlockWrite(stamp);
-    }
-  }
-
-  private void writeInPlace(long dataOffset, MemorySegment source) throws IOException {
-    try {
-      data.write(dataOffset, source);
-    } catch (StorageException.OutOfSpace e) {
-      pool.markDataDirty(); // a snapshot may capture the part that was written
-      throw pool.waitsOutShortages() ? new DiskFullException(e) : e;
-    }
-    pool.markDataDirty();
-  }
-
-  private void fill(long newBlock, long mapping, long offset, MemorySegment source)
-      throws IOException {
-    try {
-      content.fill(newBlock, mapping, offset, source);
-    } catch (StorageException.OutOfSpace e) {
-      pool.punchUnused(newBlock); // the next attempt takes another block
-      throw new DiskFullException(e);
-    }
-  }
-
+  /// Makes the writes of this device durable. The new mappings of other devices are committed only
+  /// if this one has some too.
   @Override
   public void flush() throws IOException {
     requireOpen();
-    pool.commit();
+    pool.flush(state);
   }
 
   /// Makes each completed write and discard of this handle survive a crash of this process, though
@@ -365,11 +151,11 @@ public final class ThinDevice implements BlockDevice {
     }
   }
 
-  /// Whether this handle must survive restarts while the pool has no mapping log. Without a log,
-  /// writes wait for a commit as they would for a network, and concurrent ones share it.
+  /// Whether the data device's writes block, or this handle must survive restarts while the pool
+  /// has no mapping log. Its writes then wait for a commit, which concurrent ones share.
   @Override
-  public boolean isRemote() {
-    return survivesRestarts && !pool.isLogging();
+  public boolean hasBlockingWrites() {
+    return data.hasBlockingWrites() || (survivesRestarts && !pool.isLogging());
   }
 
   private void completeChange() throws IOException {
@@ -399,7 +185,7 @@ public final class ThinDevice implements BlockDevice {
     checkWritable(offset, lengthBytes);
     switch (zeroMode) {
       case MAY_PUNCH -> splitRange(offset, lengthBytes, this::zeroIfNeeded, this::unmapOrZero);
-      case KEEP_ALLOCATED -> splitRange(offset, lengthBytes, this::zeroPiece, this::zeroBlocks);
+      case KEEP_ALLOCATED -> splitRange(offset, lengthBytes, this::zeroRange, this::zeroBlocks);
     }
     completeChange();
   }
@@ -524,22 +310,20 @@ public final class ThinDevice implements BlockDevice {
   }
 
   private void zeroBlocks(long begin, long end) throws IOException {
-    for (long block = begin; block < end; block++) {
-      zeroPiece(block * blockBytes, (block + 1) * blockBytes);
-    }
+    zeroRange(begin * blockBytes, end * blockBytes);
   }
 
   private void zeroIfExclusive(long from, long to) throws IOException {
     if (!isOrBecomesHole(from, to)) {
-      for (long at = from; at < to && overwritePiece(at, zeroes(at, to), boundsCheck); ) {
-        at += ZEROES.byteSize();
+      for (long at = from; at < to; at += ZEROES.byteSize()) {
+        newWrite(at, zeroes(at, to), boundsCheck).overwriteExclusive();
       }
     }
   }
 
   private void zeroIfMapped(long from, long to) throws IOException {
     if (!isOrBecomesHole(from, to)) {
-      zeroPiece(from, to);
+      zeroRange(from, to);
     }
   }
 
@@ -564,26 +348,26 @@ public final class ThinDevice implements BlockDevice {
 
   private void zeroBeyondEnd(PendingShrink shrink, long from, long to) throws IOException {
     if (pool.metadata().lookup(state, from / blockBytes) != BlockMapping.HOLE) {
-      zeroPiece(from, to, (_, _) -> requireCurrent(shrink));
+      zeroRange(from, to, (_, _) -> requireCurrent(shrink));
     }
   }
 
   private void zeroIfNeeded(long from, long to) throws IOException {
     if (unmapListener != null || content.originCovers(from / blockBytes * blockBytes)) {
-      zeroPiece(from, to);
+      zeroRange(from, to);
     } else {
       zeroIfMapped(from, to);
     }
   }
 
-  /// Zeroes a range inside one block and leaves the block mapped and exclusive.
-  private void zeroPiece(long from, long to) throws IOException {
-    zeroPiece(from, to, boundsCheck);
+  /// Zeroes a range and leaves its blocks mapped and exclusive.
+  private void zeroRange(long from, long to) throws IOException {
+    zeroRange(from, to, boundsCheck);
   }
 
-  private void zeroPiece(long from, long to, WriteCheck writeCheck) throws IOException {
+  private void zeroRange(long from, long to, ThinDeviceWrite.RangeCheck check) throws IOException {
     for (long at = from; at < to; at += ZEROES.byteSize()) {
-      writePiece(at, zeroes(at, to), writeCheck);
+      newWrite(at, zeroes(at, to), check).run();
     }
   }
 
@@ -746,16 +530,15 @@ public final class ThinDevice implements BlockDevice {
     }
     long virtualBlock = grid.block(offset);
     try (var _ = pool.stripes.lockBlock(virtualBlock)) {
-      var metadata = pool.metadata(); // order matters: see exclusiveMapping
-      requireOpen();
+      var metadata = requireMetadata();
       pool.requireWritable();
       long mapping = metadata.lookup(state, virtualBlock);
       if (mapping == BlockMapping.HOLE
           || (!evenIfWritten && BlockMapping.time(mapping) >= state.snapshotTime)
-          || !check.isDamaged(data, dataOffset(mapping, virtualBlock, offset))) {
+          || !check.isDamaged(data, grid.dataOffset(mapping, offset))) {
         return false;
       }
-      data.write(dataOffset(mapping, virtualBlock, offset), good);
+      data.write(grid.dataOffset(mapping, offset), good);
       pool.markDataDirty();
     }
     flush();
@@ -768,15 +551,16 @@ public final class ThinDevice implements BlockDevice {
   public void fillHole(long offset, MemorySegment good) throws IOException {
     pool.requireWritable();
     try {
-      writePiece(
-          offset,
-          good,
-          (at, lengthBytes) -> {
-            requireInBounds(at, lengthBytes);
-            if (pool.metadata().lookup(state, grid.block(at)) != BlockMapping.HOLE) {
-              throw new StorageException.AlreadyExists("the block is mapped");
-            }
-          });
+      newWrite(
+              offset,
+              good,
+              (at, lengthBytes) -> {
+                requireInBounds(at, lengthBytes);
+                if (pool.metadata().lookup(state, grid.block(at)) != BlockMapping.HOLE) {
+                  throw new StorageException.AlreadyExists("the block is mapped");
+                }
+              })
+          .run();
     } catch (StorageException.AlreadyExists _) {
       // A client has written the block, and its data is newer.
     }
@@ -802,14 +586,13 @@ public final class ThinDevice implements BlockDevice {
   ///
   /// @throws IOException if a node is unreadable or damaged
   public void mappings(long begin, long end, MappedBlockVisitor visitor) throws IOException {
-    var metadata = pool.metadata();
-    requireOpen();
-    metadata.forEachMapping(
-        state,
-        begin / blockBytes,
-        Math.ceilDiv(end, blockBytes),
-        (block, mapping) ->
-            visitor.block(block * blockBytes, BlockMapping.dataBlock(mapping) * blockBytes));
+    requireMetadata()
+        .forEachMapping(
+            state,
+            begin / blockBytes,
+            Math.ceilDiv(end, blockBytes),
+            (block, mapping) ->
+                visitor.block(block * blockBytes, BlockMapping.dataBlock(mapping) * blockBytes));
   }
 
   @Override
@@ -868,11 +651,6 @@ public final class ThinDevice implements BlockDevice {
 
   // Helpers
 
-  /// Translates an offset in a mapped virtual block to an offset on the data device.
-  private long dataOffset(long mapping, long virtualBlock, long offset) {
-    return (BlockMapping.dataBlock(mapping) - virtualBlock) * blockBytes + offset;
-  }
-
   private StampedLock stripe(long virtualBlock) {
     return pool.stripes.of(state.id, virtualBlock);
   }
@@ -882,9 +660,17 @@ public final class ThinDevice implements BlockDevice {
     requireOpen();
   }
 
+  /// Returns the metadata for a lookup. It is fetched before the check, because a device lost in an
+  /// abort must not be looked up in a commit that lacks it.
+  PoolMetadata requireMetadata() throws StorageException {
+    var metadata = pool.metadata();
+    requireOpen();
+    return metadata;
+  }
+
   /// Every data transfer checks this under the stripe lock. Closing a device or pool waits for that
   /// lock, so no I/O runs for a closed handle.
-  private void requireOpen() throws StorageException {
+  void requireOpen() throws StorageException {
     pool.requireReadable();
     if (closed.get()) {
       throw new StorageException.Failed(

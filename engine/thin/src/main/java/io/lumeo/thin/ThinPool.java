@@ -4,8 +4,10 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.persistentdata.TransactionManager;
+import io.lumeo.thin.DataBlockAllocator.Reservation;
 import io.lumeo.thin.DiskSpaceWaiter.DiskFullException;
 import io.lumeo.thin.DiskSpaceWaiter.WaitLimit;
+import io.lumeo.thin.disk.IoScheduler;
 import io.lumeo.thin.disk.PoolDisk;
 import io.lumeo.thin.metadata.BlockMapping;
 import io.lumeo.thin.metadata.DataBlockSize;
@@ -21,6 +23,7 @@ import java.util.BitSet;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
@@ -34,8 +37,8 @@ import org.jspecify.annotations.Nullable;
 /// adds names and sizes. [PoolState] holds the metadata and mode, [CommitCoordinator] commits
 /// transactions, and [FreeSpaceManager] handles waiting for space. Thread-safe.
 ///
-/// **Lock order:** stripe lock ([StripedBlockLocks]), commit lock, metadata lock, device lock
-/// ([ThinDeviceState#tree]).
+/// **Lock order:** stripe lock ([StripedBlockLocks]), [DataBlockAllocator] or commit lock, metadata
+/// lock, device lock ([ThinDeviceState#tree]).
 public final class ThinPool implements Closeable {
   /// The number of virtual blocks scanned per lock acquisition when computing usage.
   private static final long USAGE_STEP_BLOCKS = 1 << 16;
@@ -45,6 +48,13 @@ public final class ThinPool implements Closeable {
 
   final StripedBlockLocks stripes = new StripedBlockLocks();
   final BlockBufferPool buffers;
+  final BlockGeometry grid;
+  final DataBlockAllocator allocator;
+
+  /// Null for a [BlockInitializingDevice], which has its own flow control.
+  private final @Nullable IoScheduler scheduler;
+
+  private final Executor executor;
 
   private final PoolState state;
   private final FreeSpaceManager space;
@@ -62,6 +72,11 @@ public final class ThinPool implements Closeable {
     this.data = state.data;
     this.dataBlockBytes = state.dataBlockBytes;
     this.buffers = new BlockBufferPool(dataBlockBytes);
+    this.allocator = new DataBlockAllocator(state, space, clock);
+    boolean isPlainDisk = !(data instanceof BlockInitializingDevice);
+    this.grid = new BlockGeometry(dataBlockBytes, isPlainDisk);
+    this.scheduler = isPlainDisk ? new IoScheduler(clock::nanoTime) : null;
+    this.executor = clock.executor();
   }
 
   /// Formats an empty pool on two devices. Overwrites the metadata device; the data device is not
@@ -130,11 +145,9 @@ public final class ThinPool implements Closeable {
     commits.markDataDirty();
   }
 
-  /// Reports that I/O to a virtual block has failed.
-  void onFailedIo(long virtualBlock, long mapping) {
-    if (mapping != BlockMapping.HOLE) {
-      failedBlockListener.accept(BlockMapping.dataBlock(mapping), virtualBlock);
-    }
+  /// Reports that I/O to a mapped block may have failed.
+  void onFailedIo(long virtualBlock, long dataBlock) {
+    failedBlockListener.accept(dataBlock, virtualBlock);
   }
 
   /// Rejects I/O if the pool is closed or has failed.
@@ -147,57 +160,43 @@ public final class ThinPool implements Closeable {
     state.requireWritable();
   }
 
-  /// A data block reserved for one write. The on-disk metadata does not reflect it until it is
-  /// mapped.
-  ///
-  /// @param additional whether the device's mapped block count will increase
-  record Reservation(
-      PoolMetadata owner, ThinDeviceState device, boolean additional, long dataBlock) {}
-
-  /// Reserves a data block for a write to `device`. Returns null if none is available; the caller
-  /// then releases its stripe lock, calls [#awaitSpace] and retries.
-  ///
-  /// @param additional whether the device's mapped block count will increase
-  @Nullable Reservation reserve(ThinDeviceState device, boolean additional) throws IOException {
-    state.lock();
-    try {
-      state.requireWritable();
-      requireNotLost(device);
-      if (additional && device.mappedBlocks + device.reservedBlocks >= device.quotaBlocks) {
-        throw new StorageException.OutOfSpace(
-            "thin device %s has reached its quota of %d bytes; raise the quota or discard data"
-                .formatted(device.id, device.quotaBlocks * dataBlockBytes));
-      }
-      var metadata = state.metadata();
-      if (!metadata.canAllocate(metadata.blocksForUpdate())) {
-        return null;
-      }
-      long block = state.runOrAbort(metadata::reserveDataBlock);
-      space.checkLowWater();
-      if (block < 0) {
-        return null;
-      }
-      if (additional) {
-        device.reservedBlocks++;
-      }
-      return new Reservation(metadata, device, additional, block);
-    } finally {
-      state.unlock();
-    }
+  /// Waits until a device may use the disk for one request.
+  IoScheduler.Permit admit(ThinDeviceState device, IoScheduler.Direction direction, long bytes) {
+    return scheduler == null
+        ? IoScheduler.Permit.NONE
+        : scheduler.acquire(device.id, direction, bytes);
   }
 
-  /// Releases an unused reservation and wakes waiting writers.
-  void cancel(Reservation reservation) {
-    state.lock();
-    try {
-      if (reservation.additional()) {
-        reservation.device().reservedBlocks--;
-      }
-      reservation.owner().cancelReservation(reservation.dataBlock());
-      state.signalChange();
-    } finally {
-      state.unlock();
+  boolean isScheduled() {
+    return scheduler != null;
+  }
+
+  boolean isContended() {
+    return scheduler != null && scheduler.isContended();
+  }
+
+  boolean hasWaitingReads(ThinDeviceState device) {
+    return scheduler != null && scheduler.hasWaitingReads(device.id);
+  }
+
+  /// Waits until a job that uses the data device directly may transfer `bytes`. The job is a client
+  /// of the scheduler, like a device.
+  public IoScheduler.Permit admitJob(Object job, long bytes) {
+    return scheduler == null
+        ? IoScheduler.Permit.NONE
+        : scheduler.acquire(job, IoScheduler.Direction.READ, bytes);
+  }
+
+  Executor executor() {
+    return executor;
+  }
+
+  /// Makes the earlier writes of one device durable.
+  void flush(ThinDeviceState device) throws IOException {
+    if (scheduler != null) {
+      scheduler.onFlush(device.id);
     }
+    commits.flush(device.logPosition);
   }
 
   /// Maps a hole to the reserved block, whose content has been written. Returns false, with no
@@ -232,6 +231,7 @@ public final class ThinPool implements Closeable {
       if (!metadata.canAllocate(metadata.blocksForUpdate())) {
         return false;
       }
+      space.checkLowWater(); // the blocks of a batch were all free when they were reserved
       var device = reservation.device();
       applyLogged(
           device,
@@ -303,7 +303,7 @@ public final class ThinPool implements Closeable {
     return step;
   }
 
-  private static void requireNotLost(ThinDeviceState device) throws StorageException {
+  static void requireNotLost(ThinDeviceState device) throws StorageException {
     if (device.lost) {
       throw new StorageException.Failed(
           "thin device %s was lost when the pool rolled back to its last commit; close it"
@@ -346,10 +346,6 @@ public final class ThinPool implements Closeable {
   /// @param pauseRunner runs each pause on the waiting thread, and may release its locks meanwhile
   public void waitOutShortages(Consumer<Runnable> pauseRunner) {
     disk.enable(pauseRunner);
-  }
-
-  boolean waitsOutShortages() {
-    return disk.isEnabled();
   }
 
   /// Returns whether the disk under the pool refuses writes for lack of space.
@@ -435,7 +431,7 @@ public final class ThinPool implements Closeable {
   private void writeTrialBlock() throws IOException {
     var owner = metadata();
     long block =
-        underMetadataLock(now -> {
+        withAllocatorPaused(now -> {
           state.requireWritable();
           long free = state.runOrAbort(now::reserveDataBlock);
           if (free >= 0) {
@@ -487,7 +483,7 @@ public final class ThinPool implements Closeable {
           return now;
         });
     try {
-      underMetadataLock(_ -> {
+      withAllocatorPaused(_ -> {
         state.requireWritable();
         for (int i = 0; i < count; i++) {
           free.set(i, owner.tryReserveDataBlock(begin + i));
@@ -512,8 +508,9 @@ public final class ThinPool implements Closeable {
   }
 
   /// Returns when the discards and extensions of the data device that are in progress have
-  /// finished.
+  /// finished, and no free block is assumed to be preallocated.
   public void awaitDataDevice() {
+    allocator.release();
     space.awaitDataDevice();
   }
 
@@ -555,13 +552,18 @@ public final class ThinPool implements Closeable {
   }
 
   void closeDevice(ThinDeviceState device) {
+    boolean isLast;
     state.lock();
     try {
       metadata().unpin(device);
+      isLast = device.openCount == 0;
       // A write through this handle may be waiting for space.
       state.signalChange();
     } finally {
       state.unlock();
+    }
+    if (isLast) {
+      allocator.forget(device);
     }
   }
 
@@ -589,8 +591,13 @@ public final class ThinPool implements Closeable {
   }
 
   /// Waits for a commit if too much metadata is dirty. Call before mapping a block.
-  void throttleDirtyMetadata() throws IOException {
-    commits.throttleDirtyMetadata();
+  ///
+  /// @param permit released before a wait, which can be long on a full disk
+  void throttleDirtyMetadata(IoScheduler.Permit permit) throws IOException {
+    if (commits.hasTooMuchDirtyMetadata()) {
+      permit.release();
+      commits.makeDurable();
+    }
   }
 
   /// Creates an empty thin device. Durable after the next commit.
@@ -1261,6 +1268,13 @@ public final class ThinPool implements Closeable {
     }
   }
 
+  /// Runs a query that reserves data blocks.
+  private <T> T withAllocatorPaused(MetadataQuery<T> query) throws IOException {
+    try (var _ = allocator.pause()) {
+      return underMetadataLock(query);
+    }
+  }
+
   /// The worst-case metadata blocks that an update needs, including its commit.
   @FunctionalInterface
   private interface SpaceEstimate {
@@ -1354,7 +1368,7 @@ public final class ThinPool implements Closeable {
   /// Applies an update that only a commit can preserve.
   private void apply(MetadataUpdate change) throws IOException {
     update(change);
-    state.log.append(null);
+    commits.requireForFlushes(state.log.append(null));
   }
 
   /// The record comes first: another request may rely on the update as soon as it is visible.
@@ -1452,6 +1466,7 @@ public final class ThinPool implements Closeable {
         return;
       }
       try {
+        allocator.release();
         if (state.mode() != PoolMode.FAIL) {
           commits.makeDurable();
           state.log.stop();

@@ -48,6 +48,9 @@ public final class LinuxSyscalls {
   public static final int FALLOC_FL_PUNCH_HOLE = 2;
   public static final int FALLOC_FL_ZERO_RANGE = 0x10;
 
+  public static final int POSIX_FADV_RANDOM = 1;
+  public static final int POSIX_FADV_WILLNEED = 3;
+
   public static final int LOCK_EX = 2;
   public static final int LOCK_NB = 4;
   public static final int LOCK_UN = 8;
@@ -99,6 +102,7 @@ public final class LinuxSyscalls {
   private static final MemorySegment FDATASYNC = find("fdatasync");
   private static final MemorySegment FTRUNCATE = find("ftruncate");
   private static final MemorySegment FALLOCATE = find("fallocate");
+  private static final MemorySegment FADVISE = find("posix_fadvise");
   private static final MemorySegment LSEEK = find("lseek");
   private static final MemorySegment SYSCALL = find("syscall");
   private static final MemorySegment FLOCK = find("flock");
@@ -219,6 +223,21 @@ public final class LinuxSyscalls {
           && call(find("ioctl"), descriptor, FS_IOC_GETFLAGS, flags.address(), 0) >= 0
           && (flags.get(JAVA_INT, 0) & FS_NOCOW_FL) == 0;
     }
+  }
+
+  /// Whether a file is on ext4 or XFS; false if that cannot be determined.
+  public static boolean isOnExt4OrXfs(int descriptor) {
+    try (var arena = Arena.ofConfined()) {
+      var statfs = arena.allocate(STATFS_BYTES, Long.BYTES);
+      boolean isKnown = call(find("fstatfs"), descriptor, statfs.address(), 0, 0) >= 0;
+      int type = (int) statfs.get(JAVA_LONG, 0);
+      return isKnown && (type == PageCacheIdentity.EXT4 || type == PageCacheIdentity.XFS);
+    }
+  }
+
+  /// Advises the kernel on the use of a range; a length of 0 means the rest of the file.
+  public static int fadvise(int descriptor, long offset, long lengthBytes, int advice) {
+    return -call(FADVISE, descriptor, offset, lengthBytes, advice); // returns the error number
   }
 
   public static int fdatasync(int descriptor) {

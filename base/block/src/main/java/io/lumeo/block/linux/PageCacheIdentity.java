@@ -19,8 +19,8 @@ import java.util.UUID;
 /// cyclically.
 public final class PageCacheIdentity {
   // From `linux/magic.h`, `linux/fs.h` and `linux/btrfs.h`.
-  private static final int EXT4 = 0xef53;
-  private static final int XFS = 0x5846_5342;
+  static final int EXT4 = 0xef53;
+  static final int XFS = 0x5846_5342;
   static final int BTRFS = 0x9123_683e;
   private static final int TMPFS = 0x0102_1994;
   private static final long FS_IOC_GETVERSION = 0x8008_7601L;

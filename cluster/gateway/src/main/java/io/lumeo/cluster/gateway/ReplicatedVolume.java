@@ -78,7 +78,7 @@ public final class ReplicatedVolume implements BlockDevice {
   }
 
   @Override
-  public boolean isRemote() {
+  public boolean hasBlockingWrites() {
     return true;
   }
 

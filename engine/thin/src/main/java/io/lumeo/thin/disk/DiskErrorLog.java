@@ -161,6 +161,10 @@ public final class DiskErrorLog implements Closeable {
     }
   }
 
+  long blockBytes() {
+    return blockBytes;
+  }
+
   boolean isLost(long begin, long end) {
     return !ranges.isEmpty()
         && rangesIn(begin, end).stream().anyMatch(range -> range.state() == BadRange.State.LOST);

@@ -118,6 +118,16 @@ public final class DiskMirror implements BlockDevice {
   }
 
   @Override
+  public boolean hasBlockingWrites() {
+    return source.hasBlockingWrites();
+  }
+
+  @Override
+  public void prefetch(long offset, long lengthBytes) {
+    source.prefetch(offset, lengthBytes);
+  }
+
+  @Override
   public void read(long offset, MemorySegment into) throws IOException {
     source.read(offset, into);
   }
@@ -212,6 +222,7 @@ public final class DiskMirror implements BlockDevice {
     try {
       try {
         if (cached) {
+          source.prefetch(offset, lengthBytes);
           source.read(offset, data);
         } else {
           source.readUncached(offset, data);

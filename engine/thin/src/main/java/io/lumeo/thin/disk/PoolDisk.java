@@ -1,6 +1,7 @@
 package io.lumeo.thin.disk;
 
 import io.lumeo.block.BlockDevice;
+import io.lumeo.block.DataFileDevice;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
@@ -36,6 +37,10 @@ public final class PoolDisk implements BlockDevice {
     T on(BlockDevice device) throws IOException;
   }
 
+  private interface DeviceTransfer {
+    void on(BlockDevice device, long offset, MemorySegment buffer) throws IOException;
+  }
+
   private interface DeviceAction {
     void on(BlockDevice device) throws IOException;
   }
@@ -59,10 +64,11 @@ public final class PoolDisk implements BlockDevice {
   /// The file that it reads now, unless it is simulated.
   public Optional<FileDevice> file() {
     var current = device;
-    return (current instanceof DiskMirror mirror ? mirror.source() : current)
-            instanceof FileDevice file
-        ? Optional.of(file)
-        : Optional.empty();
+    return switch (current instanceof DiskMirror mirror ? mirror.source() : current) {
+      case FileDevice file -> Optional.of(file);
+      case DataFileDevice data -> Optional.of(data.file());
+      default -> Optional.empty();
+    };
   }
 
   @Override
@@ -76,15 +82,28 @@ public final class PoolDisk implements BlockDevice {
   }
 
   @Override
+  public boolean hasBlockingWrites() {
+    return device.hasBlockingWrites();
+  }
+
+  /// Leaves out known bad ranges, since each failed read is slow and wears the disk.
+  @Override
+  public void prefetch(long offset, long lengthBytes) {
+    if (!isBad(offset, lengthBytes)) {
+      device.prefetch(offset, lengthBytes);
+    }
+  }
+
+  @Override
   public void read(long offset, MemorySegment target) throws IOException {
     requireNotLost(offset, target.byteSize());
-    run(Operation.READ, offset, target.byteSize(), disk -> disk.read(offset, target));
+    transfer(Operation.READ, offset, target, BlockDevice::read);
   }
 
   @Override
   public void readUncached(long offset, MemorySegment target) throws IOException {
     requireNotLost(offset, target.byteSize());
-    run(Operation.READ, offset, target.byteSize(), disk -> disk.readUncached(offset, target));
+    transfer(Operation.READ, offset, target, BlockDevice::readUncached);
     if (isBad(offset, target.byteSize())) {
       errors.markReadable(offset, offset + target.byteSize());
     }
@@ -98,7 +117,8 @@ public final class PoolDisk implements BlockDevice {
 
   @Override
   public void write(long offset, MemorySegment source) throws IOException {
-    overwrite(offset, source.byteSize(), disk -> disk.write(offset, source));
+    transfer(Operation.WRITE, offset, source, BlockDevice::write);
+    onOverwritten(offset, source.byteSize());
   }
 
   @Override
@@ -217,6 +237,10 @@ public final class PoolDisk implements BlockDevice {
 
   private void overwrite(long offset, long lengthBytes, DeviceAction action) throws IOException {
     run(Operation.WRITE, offset, lengthBytes, action);
+    onOverwritten(offset, lengthBytes);
+  }
+
+  private void onOverwritten(long offset, long lengthBytes) throws IOException {
     if (isBad(offset, lengthBytes)) {
       flush(); // or a power failure would leave zeroes that count as good
       errors.markGood(offset, offset + lengthBytes);
@@ -235,6 +259,35 @@ public final class PoolDisk implements BlockDevice {
     }
   }
 
+  /// Repeats a failed transfer of several data blocks one block at a time, so that no healthy block
+  /// is recorded as bad.
+  private void transfer(
+      Operation operation, long offset, MemorySegment buffer, DeviceTransfer transfer)
+      throws IOException {
+    long blockBytes = errors.blockBytes();
+    long end = offset + buffer.byteSize();
+    if (!isData || offset % blockBytes + buffer.byteSize() <= blockBytes) {
+      run(operation, offset, buffer.byteSize(), disk -> transfer.on(disk, offset, buffer));
+      return;
+    }
+    try {
+      callUnrecorded(
+          operation,
+          disk -> {
+            transfer.on(disk, offset, buffer);
+            return true;
+          });
+    } catch (StorageException | InterruptedIOException notTheMedium) {
+      throw notTheMedium;
+    } catch (IOException failure) {
+      for (long at = offset; at < end; at += blockBytes - at % blockBytes) {
+        long length = Math.min(end - at, blockBytes - at % blockBytes);
+        transfer(operation, at, buffer.asSlice(at - offset, length), transfer);
+      }
+      errors.record(operation, failure, null); // it was transient
+    }
+  }
+
   private void run(Operation operation, long offset, long lengthBytes, DeviceAction action)
       throws IOException {
     call(
@@ -249,17 +302,8 @@ public final class PoolDisk implements BlockDevice {
 
   private <T> T call(Operation operation, long offset, long lengthBytes, DeviceCall<T> call)
       throws IOException {
-    var gate =
-        operation == Operation.FLUSH
-            ? gates.getLast()
-            : gates.get((int) (Thread.currentThread().threadId() % GATES));
     try {
-      long stamp = gate.readLock();
-      try {
-        return call.on(device);
-      } finally {
-        gate.unlockRead(stamp);
-      }
+      return callUnrecorded(operation, call);
     } catch (StorageException | InterruptedIOException notTheMedium) {
       throw notTheMedium;
     } catch (IOException failure) {
@@ -270,6 +314,19 @@ public final class PoolDisk implements BlockDevice {
               ? new BadRange(offset, offset + lengthBytes, BadRange.State.FAILED)
               : null);
       throw failure;
+    }
+  }
+
+  private <T> T callUnrecorded(Operation operation, DeviceCall<T> call) throws IOException {
+    var gate =
+        operation == Operation.FLUSH
+            ? gates.getLast()
+            : gates.get((int) (Thread.currentThread().threadId() % GATES));
+    long stamp = gate.readLock();
+    try {
+      return call.on(device);
+    } finally {
+      gate.unlockRead(stamp);
     }
   }
 }

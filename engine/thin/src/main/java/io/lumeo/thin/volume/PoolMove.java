@@ -1,6 +1,7 @@
 package io.lumeo.thin.volume;
 
 import io.lumeo.block.BlockDevice;
+import io.lumeo.block.DataFileDevice;
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
@@ -111,6 +112,8 @@ public final class PoolMove implements Closeable {
             volumes.dataFile,
             PoolFiles.in(record.target()).data(),
             volumes.options().reserveSpace());
+    volumes.pool.awaitIo();
+    volumes.pool.awaitDataDevice(); // what was preallocated until now is a hole in the copy
     volumes.pool.awaitIo(); // a block that was written before the mirror is now mapped
 
     var before = volumes.status();
@@ -223,13 +226,30 @@ public final class PoolMove implements Closeable {
   private DiskMirror mirror(PoolDisk disk, Path path, boolean preallocates) throws IOException {
     var file =
         target.query(Deadline.BULK, () -> FileDevice.createForOverwrites(path, disk.sizeBytes()));
-    mirrors.add(disk.mirrorTo(hooks.wrap(file), target));
+    var device = disk == volumes.dataFile ? forData(file) : file;
+    mirrors.add(disk.mirrorTo(hooks.wrap(device), target));
     target.run(Deadline.BULK, file::lockExclusively);
     if (preallocates) {
       mirrors.getLast().preallocateTarget();
     }
     hooks.afterStep();
     return mirrors.getLast();
+  }
+
+  private BlockDevice forData(FileDevice file) throws IOException {
+    try {
+      return target.query(Deadline.BULK, () -> DataFileDevice.of(file, System::nanoTime));
+    } catch (IOException e) {
+      target.afterAbandonedCalls(() -> attempt("close a file", file::close));
+      throw e;
+    }
+  }
+
+  /// Shares the disk with the volumes.
+  private long copy(DiskMirror mirror, Extent extent, MemorySegment buffer) throws IOException {
+    try (var _ = volumes.pool.admitJob(this, extent.lengthBytes)) {
+      return mirror.copy(extent.offset, extent.lengthBytes, buffer);
+    }
   }
 
   private static boolean isIntact(PoolStatus status) {
@@ -254,9 +274,7 @@ public final class PoolMove implements Closeable {
                   : await(pending.remove(), progress);
           pending.add(
               new PendingCopy(
-                  copiers.submit(() -> mirror.copy(extent.offset, extent.lengthBytes, buffer)),
-                  extent.lengthBytes,
-                  buffer));
+                  copiers.submit(() -> copy(mirror, extent, buffer)), extent.lengthBytes, buffer));
         }
       }
       while (!pending.isEmpty()) {

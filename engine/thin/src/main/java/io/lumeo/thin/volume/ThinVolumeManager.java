@@ -1,6 +1,7 @@
 package io.lumeo.thin.volume;
 
 import io.lumeo.block.BlockDevice;
+import io.lumeo.block.DataFileDevice;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
@@ -206,7 +207,8 @@ public final class ThinVolumeManager implements Closeable {
       var data = register(opened, files.open(files.data(), access));
       metadata.lockExclusively();
       data.lockExclusively();
-      return open(files, metadata, data, options, clock, reclaimProgress);
+      var dataDevice = DataFileDevice.of(data, clock::nanoTime);
+      return open(files, metadata, dataDevice, options, clock, reclaimProgress);
     } catch (IOException | RuntimeException e) {
       for (var closeable : opened.reversed()) {
         closeable.close();

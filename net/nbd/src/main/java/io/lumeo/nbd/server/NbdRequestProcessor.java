@@ -33,10 +33,11 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Requests that may block take one of two paths:
 ///
-/// - Disk reads, flushes and FUA writes run concurrently on the [ElasticThreadPool].
-/// - Writes, discards and similar requests usually take microseconds, less than waking a thread,
-///   but sometimes a minute (when a pool waits for space, or the kernel throttles writers). The
-///   reader runs them inline, monitored by the [ConnectionWatchdog]. If one exceeds
+/// - Disk reads, flushes, FUA writes and [blocking writes][BlockDevice#hasBlockingWrites] run
+///   concurrently on the [ElasticThreadPool].
+/// - Other writes, discards and similar requests usually take microseconds, less than waking a
+///   thread, but sometimes a minute (when a pool waits for space, or the kernel throttles writers).
+///   The reader runs them inline, monitored by the [ConnectionWatchdog]. If one exceeds
 ///   [#HANDOFF_DELAY_NANOS], reading is handed off to another thread, and the old one finishes that
 ///   request. `slowSince` arbitrates: both threads try to swap it to 0, and the winner is the
 ///   reader.
@@ -482,7 +483,7 @@ final class NbdRequestProcessor {
 
   private boolean write(int flags, long cookie, long offset, int lengthBytes)
       throws IOException, InterruptedException {
-    if (lengthBytes > requests.buffer().sizeBytes()) {
+    if (lengthBytes > requests.buffer().sizeBytes() || isWorthOwnBuffer(lengthBytes)) {
       return writeLarge(flags, cookie, offset, lengthBytes);
     }
     if (requests.available() < lengthBytes) {
@@ -494,11 +495,19 @@ final class NbdRequestProcessor {
     if ((flags & NbdProtocol.CMD_FLAG_FUA) != 0) {
       return writeAsync(cookie, payload, bytes -> writeThrough(offset, bytes));
     }
-    if (device.isRemote() && (requests.available() > lengthBytes || !inFlight.isEmpty())) {
+    if (device.hasBlockingWrites() && (requests.available() > lengthBytes || !inFlight.isEmpty())) {
       return writeAsync(cookie, payload, bytes -> write(offset, bytes));
     }
     requests.consume(lengthBytes);
     return runInline(NbdCommand.WRITE, cookie, lengthBytes, () -> write(offset, payload));
+  }
+
+  /// Whether a payload should be received in a buffer of its own, which is aligned for direct I/O
+  /// and can go to a worker without a copy.
+  private boolean isWorthOwnBuffer(int lengthBytes) {
+    return lengthBytes >= NbdRequestReader.LARGE_BYTES
+        && device.hasBlockingWrites()
+        && inFlight.canAcquirePayload(NativeBufferPool.sizeBytes(lengthBytes));
   }
 
   private @Nullable ReplyPayload write(long offset, MemorySegment payload) throws IOException {
@@ -506,7 +515,7 @@ final class NbdRequestProcessor {
     return null;
   }
 
-  /// Handles a write larger than the request buffer, using a dedicated buffer.
+  /// Handles a large write, using a dedicated buffer.
   private boolean writeLarge(int flags, long cookie, long offset, int lengthBytes)
       throws IOException, InterruptedException {
     replies.endBatch();
@@ -541,7 +550,7 @@ final class NbdRequestProcessor {
         (flags & NbdProtocol.CMD_FLAG_FUA) != 0
             ? () -> writeThrough(offset, payload)
             : () -> write(offset, payload);
-    if (device.isRemote()) {
+    if (device.hasBlockingWrites()) {
       runOnWorker(NbdCommand.WRITE, cookie, lengthBytes, () -> releasePayload(buffer), operation);
       return true;
     }

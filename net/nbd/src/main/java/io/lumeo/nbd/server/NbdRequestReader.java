@@ -13,7 +13,7 @@ import java.lang.foreign.MemorySegment;
 ///
 /// Confined to the connection's current reader thread; see [NbdRequestProcessor].
 final class NbdRequestReader {
-  private static final int LARGE_BYTES = 32 << 10;
+  static final int LARGE_BYTES = 32 << 10;
 
   private final NbdChannel channel;
   private final NativeBufferPool pool;

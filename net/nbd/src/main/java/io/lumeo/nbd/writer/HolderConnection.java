@@ -128,8 +128,8 @@ public final class HolderConnection implements BlockDevice {
   }
 
   @Override
-  public boolean isRemote() {
-    return isSynchronous || device.isRemote();
+  public boolean hasBlockingWrites() {
+    return isSynchronous || device.hasBlockingWrites();
   }
 
   @Override

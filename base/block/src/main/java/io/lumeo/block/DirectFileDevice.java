@@ -1,0 +1,164 @@
+package io.lumeo.block;
+
+import static io.lumeo.block.FileDevice.alignDown;
+import static io.lumeo.block.FileDevice.alignUp;
+
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/// Writes a file with `O_DIRECT`, so that a write returns when the disk has it, or with its error.
+///
+/// Invariant: no page of the file is ever dirty. The kernel can then always drop the cached pages
+/// that a write replaces, which keeps cached reads coherent. A write to part of a 4 KiB page
+/// therefore reads the page, and writes all of it.
+final class DirectFileDevice extends DataFileDevice {
+  private static final long PAGE_BYTES = FileDevice.DEVICE_ALIGNMENT_BYTES;
+  private static final long BOUNCE_BYTES = 1 << 20;
+
+  /// The changes in progress, oldest first. Guarded by itself.
+  private final List<PageLock> changes = new ArrayList<>();
+
+  DirectFileDevice(FileDevice file) {
+    super(file);
+  }
+
+  @Override
+  public boolean hasBlockingWrites() {
+    return true;
+  }
+
+  @Override
+  public void write(long offset, MemorySegment source) throws IOException {
+    checkWritable(offset, source.byteSize());
+    long end = offset + source.byteSize();
+    try (var _ = lockPages(offset, end)) {
+      if (source.isNative() && (source.address() | offset | end) % PAGE_BYTES == 0) {
+        file.writeDirect(offset, source);
+      } else if (offset < end) {
+        writeThroughBounce(offset, source);
+      }
+    }
+  }
+
+  private void writeThroughBounce(long offset, MemorySegment source) throws IOException {
+    long end = offset + source.byteSize();
+    try (var arena = Arena.ofConfined()) {
+      var bounce =
+          arena.allocate(Math.min(BOUNCE_BYTES, alignUp(end) - alignDown(offset)), PAGE_BYTES);
+      for (long start = alignDown(offset); start < end; start += bounce.byteSize()) {
+        long from = Math.max(start, offset);
+        long to = Math.min(start + bounce.byteSize(), end);
+        var pages = bounce.asSlice(0, alignUp(to) - start);
+        long lastPage = alignUp(to) - PAGE_BYTES;
+        if (from > start) {
+          file.read(start, pages.asSlice(0, PAGE_BYTES));
+        }
+        if (to < alignUp(to) && lastPage >= from) {
+          file.read(lastPage, pages.asSlice(lastPage - start));
+        }
+        MemorySegment.copy(source, from - offset, pages, from - start, to - from);
+        file.writeDirect(start, pages);
+      }
+    }
+  }
+
+  @Override
+  public void flush() throws IOException {
+    file.flush();
+  }
+
+  /// Punches out the whole pages of the range, and writes zeroes to partial ones.
+  @Override
+  public void discard(long offset, long lengthBytes) throws IOException {
+    checkWritable(offset, lengthBytes);
+    long end = offset + lengthBytes;
+    long firstWhole = Math.min(alignUp(offset), end);
+    long endWhole = Math.max(alignDown(end), firstWhole);
+    try (var _ = lockPages(firstWhole, endWhole)) {
+      file.discard(firstWhole, endWhole - firstWhole);
+    }
+    FileDevice.writeZeroBytes(this, offset, firstWhole - offset);
+    FileDevice.writeZeroBytes(this, endWhole, end - endWhole);
+  }
+
+  @Override
+  public void writeZeroes(long offset, long lengthBytes, WriteZeroesMode mode) throws IOException {
+    checkWritable(offset, lengthBytes);
+    long end = offset + lengthBytes;
+    long firstWhole = alignUp(offset);
+    long endWhole = alignDown(end);
+    if (firstWhole < endWhole && tryZeroPages(firstWhole, endWhole, mode)) {
+      FileDevice.writeZeroBytes(this, offset, firstWhole - offset);
+      FileDevice.writeZeroBytes(this, endWhole, end - endWhole);
+    } else {
+      FileDevice.writeZeroBytes(this, offset, lengthBytes);
+    }
+  }
+
+  private boolean tryZeroPages(long start, long end, WriteZeroesMode mode) throws IOException {
+    try (var _ = lockPages(start, end)) {
+      return file.tryZero(start, end - start, mode);
+    }
+  }
+
+  @Override
+  public void extend(long newSizeBytes) throws IOException {
+    if (newSizeBytes % PAGE_BYTES != 0) {
+      throw new StorageException.InvalidArgument(
+          "cannot extend %s to %d bytes; specify a multiple of %d"
+              .formatted(file.path(), newSizeBytes, PAGE_BYTES));
+    }
+    file.extend(newSizeBytes);
+  }
+
+  private void checkWritable(long offset, long lengthBytes) throws StorageException {
+    file.checkWritable();
+    checkRange(offset, lengthBytes);
+  }
+
+  /// Waits for the earlier changes of these pages, which the rewrite of a partial page could undo.
+  private PageLock lockPages(long offset, long end) {
+    var lock = new PageLock(alignDown(offset), alignUp(end));
+    var earlier = new ArrayList<PageLock>();
+    synchronized (changes) {
+      for (var other : changes) {
+        if (other.start < lock.end && lock.start < other.end) {
+          earlier.add(other);
+        }
+      }
+      changes.add(lock);
+    }
+    try {
+      for (var other : earlier) {
+        other.released.join();
+      }
+      return lock;
+    } catch (OutOfMemoryError e) {
+      lock.close();
+      throw e;
+    }
+  }
+
+  private final class PageLock implements AutoCloseable {
+    private final long start;
+    private final long end;
+    private final CompletableFuture<Boolean> released = new CompletableFuture<>();
+
+    PageLock(long start, long end) {
+      this.start = start;
+      this.end = end;
+    }
+
+    @Override
+    public void close() {
+      synchronized (changes) {
+        changes.remove(this);
+      }
+      released.complete(true);
+    }
+  }
+}

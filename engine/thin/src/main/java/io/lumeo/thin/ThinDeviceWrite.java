@@ -1,0 +1,293 @@
+package io.lumeo.thin;
+
+import io.lumeo.block.BlockDevice;
+import io.lumeo.block.StorageException;
+import io.lumeo.thin.DataBlockAllocator.Reservation;
+import io.lumeo.thin.DiskSpaceWaiter.DiskFullException;
+import io.lumeo.thin.disk.ConcurrentIo;
+import io.lumeo.thin.disk.IoScheduler;
+import io.lumeo.thin.metadata.BlockMapping;
+import io.lumeo.thin.metadata.ThinDeviceState;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// One write to a [ThinDevice], which proceeds in batches of blocks. Confined to one thread.
+///
+/// A batch locks its stripes, reserves the new blocks that it needs, writes, and then maps them.
+/// Adjacent data blocks are written with one request, and the others concurrently. While it waits
+/// for space, a write holds no permit, no stripe and no block.
+final class ThinDeviceWrite {
+  /// Stands for all other threads, which cannot read a confined segment. Never started.
+  private static final Thread OTHER_THREAD = Thread.ofPlatform().unstarted(() -> {});
+
+  private final ThinPool pool;
+  private final ThinDeviceState state;
+  private final ThinDevice device;
+  private final DataBlockInitializer content;
+  private final BlockGeometry grid;
+  private final BlockDevice data;
+  private final long start;
+  private final MemorySegment source;
+  private final RangeCheck check;
+  private final long end;
+
+  /// The first byte of the device that is still to be written.
+  private long position;
+
+  /// Revalidates a write under its stripes, because the device may have changed while the write was
+  /// blocked.
+  @FunctionalInterface
+  interface RangeCheck {
+    void require(long offset, long lengthBytes) throws IOException;
+  }
+
+  /// The part of a batch that lies in one block.
+  private static final class Piece {
+    private final long offset;
+    private final long end;
+    private final long mapping;
+    private final boolean needsBlock;
+
+    /// Null again once it is mapped.
+    private @Nullable Reservation reservation;
+
+    Piece(long offset, long end, long mapping, boolean needsBlock) {
+      this.offset = offset;
+      this.end = end;
+      this.mapping = mapping;
+      this.needsBlock = needsBlock;
+    }
+  }
+
+  /// A request that writes the device's bytes `[offset, end)` unchanged.
+  private final class PlainWrite implements ConcurrentIo.Transfer {
+    private final long offset;
+    private final long dataOffset;
+    private long end;
+
+    PlainWrite(long offset, long end, long dataOffset) {
+      this.offset = offset;
+      this.end = end;
+      this.dataOffset = dataOffset;
+    }
+
+    @Override
+    public void run() throws IOException {
+      data.write(dataOffset, bytes(offset, end));
+    }
+  }
+
+  ThinDeviceWrite(
+      ThinPool pool,
+      ThinDeviceState state,
+      ThinDevice device,
+      DataBlockInitializer content,
+      long offset,
+      MemorySegment source,
+      RangeCheck check) {
+    this.pool = pool;
+    this.state = state;
+    this.device = device;
+    this.content = content;
+    this.grid = pool.grid;
+    this.data = pool.data();
+    this.start = offset;
+    this.source = source;
+    this.check = check;
+    this.end = offset + source.byteSize();
+    this.position = offset;
+  }
+
+  /// Writes everything, and waits for space if necessary.
+  void run() throws IOException {
+    try {
+      while (position < end) {
+        if (!pool.repeatWhileDiskIsFull(() -> writeBatch(true))) {
+          pool.awaitSpace(device::requireOpen);
+        }
+      }
+    } finally {
+      pool.deliverEvents();
+    }
+  }
+
+  /// Overwrites in place, up to the first batch that has an unmapped or shared block.
+  void overwriteExclusive() throws IOException {
+    for (boolean isExclusive = true; isExclusive && position < end; ) {
+      isExclusive = pool.repeatWhileDiskIsFull(() -> writeBatch(false));
+    }
+  }
+
+  /// Returns false if nothing was written for lack of new blocks.
+  private boolean writeBatch(boolean mayAllocate) throws IOException {
+    long before = position;
+    long batchEnd = position + grid.lengthOfFirstBatch(position, end - position);
+    var permit = pool.admit(state, IoScheduler.Direction.WRITE, batchEnd - position);
+    try (permit) {
+      if (!tryOverwrite(batchEnd, permit) && mayAllocate) {
+        pool.throttleDirtyMetadata(permit);
+        writeToNewBlocks(batchEnd, permit);
+      }
+    }
+    return position > before;
+  }
+
+  /// Needs the stripes only in shared mode. Returns false, with no effect, unless all blocks are
+  /// mapped and unshared.
+  private boolean tryOverwrite(long batchEnd, IoScheduler.Permit permit) throws IOException {
+    try (var _ = lockStripes(batchEnd, false)) {
+      var pieces = lookUp(batchEnd);
+      if (pieces.stream().anyMatch(piece -> piece.needsBlock)) {
+        return false;
+      }
+      transfer(pieces, permit);
+      position = batchEnd;
+      return true;
+    }
+  }
+
+  /// Writes as many blocks as there is space for. Looks them up again, because another writer may
+  /// have won the race.
+  private void writeToNewBlocks(long batchEnd, IoScheduler.Permit permit) throws IOException {
+    try (var _ = lockStripes(batchEnd, true)) {
+      var pieces = lookUp(batchEnd);
+      try {
+        var writable = reserve(pieces);
+        if (!writable.isEmpty()) {
+          transfer(writable, permit);
+          map(writable);
+        }
+      } finally {
+        for (var piece : pieces) {
+          if (piece.reservation != null) {
+            pool.allocator.cancel(piece.reservation);
+          }
+        }
+      }
+    }
+  }
+
+  private StripedBlockLocks.RangeGuard lockStripes(long batchEnd, boolean exclusive) {
+    return pool.stripes.lockRange(
+        state.id, grid.block(position), grid.endBlock(batchEnd), exclusive);
+  }
+
+  private List<Piece> lookUp(long batchEnd) throws IOException {
+    check.require(position, batchEnd - position);
+    var metadata = device.requireMetadata();
+    var pieces = new ArrayList<Piece>(1);
+    for (long at = position; at < batchEnd; at = pieces.getLast().end) {
+      long block = grid.block(at);
+      long mapping = metadata.lookup(state, block);
+      boolean needsBlock = mapping == BlockMapping.HOLE || metadata.isShared(state, block, mapping);
+      pieces.add(
+          new Piece(at, at + grid.lengthInFirstBlock(at, batchEnd - at), mapping, needsBlock));
+    }
+    return pieces;
+  }
+
+  /// Returns the pieces before the first one that got no block.
+  private List<Piece> reserve(List<Piece> pieces) throws IOException {
+    var needy = pieces.stream().filter(piece -> piece.needsBlock).toList();
+    if (needy.isEmpty()) {
+      return pieces;
+    }
+    var reserved =
+        pool.allocator.reserve(
+            state,
+            grid.block(needy.getFirst().offset),
+            needy.stream().map(piece -> piece.mapping == BlockMapping.HOLE).toList());
+    for (int i = 0; i < reserved.size(); i++) {
+      needy.get(i).reservation = reserved.get(i);
+    }
+    return reserved.size() == needy.size()
+        ? pieces
+        : pieces.subList(0, pieces.indexOf(needy.get(reserved.size())));
+  }
+
+  private void transfer(List<Piece> pieces, IoScheduler.Permit permit) throws IOException {
+    try {
+      var transfers = plan(pieces);
+      if (!content.originCovers(position - grid.offsetInBlock(position))) {
+        permit.beginTransfer(); // an external origin is another disk
+      }
+      if (transfers.size() > 1 && data.hasBlockingWrites() && source.isAccessibleBy(OTHER_THREAD)) {
+        ConcurrentIo.runAll(transfers, pool.executor());
+      } else {
+        for (var transfer : transfers) {
+          transfer.run();
+        }
+      }
+      permit.release();
+    } catch (StorageException.OutOfSpace e) {
+      for (var piece : pieces) {
+        if (piece.reservation != null) {
+          pool.punchUnused(piece.reservation.dataBlock()); // the next attempt takes other blocks
+        }
+      }
+      throw new DiskFullException(e);
+    } catch (IOException e) {
+      for (var piece : pieces) {
+        if (piece.mapping != BlockMapping.HOLE) {
+          pool.onFailedIo(grid.block(piece.offset), BlockMapping.dataBlock(piece.mapping));
+        }
+      }
+      throw e;
+    } finally {
+      pool.markDataDirty(); // even after a failure: a snapshot may capture what was written
+    }
+  }
+
+  private List<ConcurrentIo.Transfer> plan(List<Piece> pieces) throws IOException {
+    var transfers = new ArrayList<ConcurrentIo.Transfer>(1);
+    for (var piece : pieces) {
+      var reserved = piece.reservation;
+      var bytes = bytes(piece.offset, piece.end);
+      if (reserved == null) {
+        addPlainWrite(transfers, piece, BlockMapping.dataBlock(piece.mapping));
+      } else if (content.preparePlainWrite(reserved, piece.mapping, piece.offset, bytes)) {
+        addPlainWrite(transfers, piece, reserved.dataBlock());
+      } else {
+        transfers.add(() -> content.fill(reserved.dataBlock(), piece.mapping, piece.offset, bytes));
+      }
+    }
+    return transfers;
+  }
+
+  private void addPlainWrite(List<ConcurrentIo.Transfer> transfers, Piece piece, long dataBlock) {
+    long dataOffset = dataBlock * pool.dataBlockBytes() + grid.offsetInBlock(piece.offset);
+    if (!transfers.isEmpty()
+        && transfers.getLast() instanceof PlainWrite previous
+        && previous.dataOffset + previous.end - previous.offset == dataOffset) {
+      previous.end = piece.end;
+    } else {
+      transfers.add(new PlainWrite(piece.offset, piece.end, dataOffset));
+    }
+  }
+
+  /// Stops early if metadata space has run out in the meantime.
+  private void map(List<Piece> pieces) throws IOException {
+    for (var piece : pieces) {
+      var reserved = piece.reservation;
+      if (reserved != null) {
+        long block = grid.block(piece.offset);
+        boolean isMapped =
+            reserved.additional()
+                ? pool.provision(block, reserved)
+                : pool.unshare(block, reserved, BlockMapping.dataBlock(piece.mapping));
+        if (!isMapped) {
+          return;
+        }
+        piece.reservation = null;
+      }
+      position = piece.end;
+    }
+  }
+
+  private MemorySegment bytes(long from, long to) {
+    return source.asSlice(from - start, to - from);
+  }
+}

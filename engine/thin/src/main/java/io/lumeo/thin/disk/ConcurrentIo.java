@@ -1,0 +1,75 @@
+package io.lumeo.thin.disk;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import org.jspecify.annotations.Nullable;
+
+/// Runs the blocking transfers of one request side by side.
+public final class ConcurrentIo {
+  /// One transfer.
+  @FunctionalInterface
+  public interface Transfer {
+    /// Transfers the data.
+    ///
+    /// @throws IOException if the device fails
+    void run() throws IOException;
+  }
+
+  private ConcurrentIo() {}
+
+  /// Runs the first transfer on the calling thread, and the others on `executor` as far as it has
+  /// threads. Returns or throws only when all have ended, so that none outlives its buffer or
+  /// locks.
+  ///
+  /// @throws IOException the failure of the first transfer that failed
+  public static void runAll(List<Transfer> transfers, Executor executor) throws IOException {
+    var tasks = transfers.stream().map(Task::new).toArray(Task[]::new);
+    for (int i = tasks.length - 1; i > 0; i--) {
+      try {
+        executor.execute(tasks[i]);
+      } catch (OutOfMemoryError | RejectedExecutionException _) {
+        tasks[i].run();
+      }
+    }
+    tasks[0].run();
+    for (var task : tasks) {
+      task.done.join();
+    }
+    for (var task : tasks) {
+      task.rethrow();
+    }
+  }
+
+  private static final class Task implements Runnable {
+    private final Transfer transfer;
+    private final CompletableFuture<Boolean> done = new CompletableFuture<>();
+    private @Nullable Throwable failure;
+
+    Task(Transfer transfer) {
+      this.transfer = transfer;
+    }
+
+    @Override
+    public void run() {
+      try {
+        transfer.run();
+      } catch (IOException | RuntimeException | Error e) {
+        failure = e;
+      } finally {
+        done.complete(true);
+      }
+    }
+
+    void rethrow() throws IOException {
+      switch (failure) {
+        case null -> {}
+        case IOException e -> throw e;
+        case RuntimeException e -> throw e;
+        default -> throw (Error) failure;
+      }
+    }
+  }
+}
