@@ -242,7 +242,11 @@ public final class ModelPool {
       throws IOException {
     if (through) {
       device(id).writeThrough(first * strideBytes, bytes);
-      writtenThrough(id, first, (int) (bytes.byteSize() / PAGE));
+      if (strideBytes == PAGE) {
+        writtenThrough(id, 0, pages); // it flushes its whole device
+      } else {
+        writtenThrough(id, first, 1);
+      }
     } else {
       device(id).write(first * strideBytes, bytes);
     }

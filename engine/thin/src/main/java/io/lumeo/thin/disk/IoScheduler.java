@@ -37,7 +37,7 @@ public final class IoScheduler {
   private static final long INITIAL_LIMIT_BYTES = 2 << 20;
 
   /// Longer requests say more about the disk's bandwidth than about its latency.
-  private static final long SMALL_REQUEST_BYTES = 64 << 10;
+  private static final long SMALL_REQUEST_COST_BYTES = (64 << 10) + REQUEST_COST_BYTES;
 
   // The most that the limit changes while one limit's worth of requests completes.
   private static final double MAX_GROWTH = 0.25;
@@ -54,6 +54,7 @@ public final class IoScheduler {
   // Guarded by the lock.
   private final Map<Object, ClientQueue> queues = new HashMap<>();
   private double limitBytes = INITIAL_LIMIT_BYTES;
+  private long inFlightBytes;
   private long idleLatencyNanos;
   private @Nullable Object lastClient;
   private long lastRequestNanos;
@@ -99,8 +100,7 @@ public final class IoScheduler {
       var request = new Request(client, direction, lengthBytes);
       var queue = queues.computeIfAbsent(client, _ -> new ClientQueue());
       if (queue.waiting.isEmpty() && fits(queue, request)) {
-        request.startedIdle = queues.size() == 1 && queue.inFlightBytes == 0;
-        queue.start(request);
+        start(queue, request);
       } else {
         await(queue, request);
       }
@@ -144,6 +144,10 @@ public final class IoScheduler {
     }
   }
 
+  int waitingReads() {
+    return waitingReads;
+  }
+
   private boolean isContended(long nowNanos) {
     return nowNanos - contendedUntilNanos < 0;
   }
@@ -164,6 +168,16 @@ public final class IoScheduler {
 
   private boolean fits(ClientQueue queue, Request request) {
     return queue.inFlightBytes == 0 || queue.inFlightBytes + request.costBytes() <= limitBytes;
+  }
+
+  private void start(ClientQueue queue, Request request) {
+    queue.inFlightBytes += request.costBytes();
+    inFlightBytes += request.costBytes();
+    request.isInFlight = true;
+    request.isUnqueued = inFlightBytes <= queues.size() * SMALL_REQUEST_COST_BYTES;
+    if (request.turn != null) {
+      request.turn.signal();
+    }
   }
 
   private void await(ClientQueue queue, Request request) {
@@ -196,6 +210,7 @@ public final class IoScheduler {
       }
       request.isInFlight = false;
       queue.inFlightBytes -= request.costBytes();
+      inFlightBytes -= request.costBytes();
       startWaiting(queue);
       if (queue.inFlightBytes == 0) {
         queues.remove(request.client);
@@ -209,8 +224,7 @@ public final class IoScheduler {
     while (!queue.waiting.isEmpty() && fits(queue, queue.waiting.element())) {
       var next = queue.waiting.remove();
       countWaiting(queue, next, -1);
-      next.startedIdle = queues.size() == 1 && queue.inFlightBytes == 0;
-      queue.start(next);
+      start(queue, next);
     }
   }
 
@@ -219,7 +233,7 @@ public final class IoScheduler {
   private void adapt(ClientQueue queue, Request request) {
     long now = clock.getAsLong();
     long latencyNanos = Math.max(1, now - request.transferNanos);
-    if (request.startedIdle && request.lengthBytes <= SMALL_REQUEST_BYTES) {
+    if (request.isUnqueued) {
       idleLatencyNanos += (latencyNanos - idleLatencyNanos) / IDLE_LATENCY_WEIGHT;
     }
     long targetNanos =
@@ -237,14 +251,6 @@ public final class IoScheduler {
     private final ArrayDeque<Request> waiting = new ArrayDeque<>();
     private int waitingReads;
     private long inFlightBytes;
-
-    void start(Request request) {
-      inFlightBytes += request.costBytes();
-      request.isInFlight = true;
-      if (request.turn != null) {
-        request.turn.signal();
-      }
-    }
   }
 
   private final class Request implements Permit {
@@ -254,8 +260,9 @@ public final class IoScheduler {
     private @Nullable Condition turn;
     private boolean isInFlight;
 
-    /// Whether the disk had no other request when this one started.
-    private boolean startedIdle;
+    /// Whether it started with about one small request in flight for each client. No limit could
+    /// make its latency shorter.
+    private boolean isUnqueued;
 
     private boolean isTransferring;
     private long transferNanos;
