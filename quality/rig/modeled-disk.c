@@ -95,11 +95,7 @@ static void on_write(fuse_req_t request, fuse_ino_t inode, const char *data, siz
 
 // A loop device turns both discards and write-zeroes into this.
 static void on_fallocate(fuse_req_t request, fuse_ino_t inode, int mode, off_t offset, off_t bytes, struct fuse_file_info *file) {
-  if ((offset | bytes) % PAGE_BYTES == 0) {
-    madvise(content + offset, bytes, MADV_DONTNEED);
-  } else {
-    memset(content + offset, 0, bytes);
-  }
+  memset(content + offset, 0, bytes);
   fuse_reply_err(request, 0);
 }
 
@@ -132,12 +128,12 @@ int main(int count, char **arguments) {
   bytes_per_second = atof(arguments[4]) * (1 << 20);
   latency = atof(arguments[5]) / 1e6;
   seek = atof(arguments[6]) / 1e6;
-  content = mmap(NULL, size_bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+  content = mmap(NULL, size_bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
   if (content == MAP_FAILED) {
     perror("modeled-disk: mmap");
     return 1;
   }
-  madvise(content, size_bytes, MADV_HUGEPAGE); // page faults would cost more than the copies
+  madvise(content, size_bytes, MADV_HUGEPAGE);
   prctl(PR_SET_TIMERSLACK, 1);
   struct fuse_lowlevel_ops operations = {
       .init = on_init, .lookup = on_lookup, .getattr = on_getattr, .read = on_read, .write = on_write, .fallocate = on_fallocate};
@@ -145,6 +141,10 @@ int main(int count, char **arguments) {
   struct fuse_session *session = fuse_session_new(&options, &operations, sizeof operations, NULL);
   if (!session || fuse_session_mount(session, arguments[1]) != 0 || fuse_daemonize(0) != 0) {
     return 1;
+  }
+  // In a virtual machine, the first touch of a page can take longer than the modeled transfer.
+  for (off_t at = 0; at < size_bytes; at += PAGE_BYTES) {
+    content[at] = 0;
   }
   return serve(session);
 }
