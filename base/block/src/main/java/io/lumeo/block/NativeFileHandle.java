@@ -227,6 +227,14 @@ class NativeFileHandle {
     }
   }
 
+  int startWriteback() {
+    try {
+      return begin() ? LinuxSyscalls.startWriteback(fd) : -Errno.EBADF;
+    } finally {
+      end();
+    }
+  }
+
   int syncFileSystem() {
     try {
       return begin() ? LinuxSyscalls.syncfs(fd) : -Errno.EBADF;

@@ -63,6 +63,8 @@ public final class LinuxSyscalls {
   private static final int RWF_DSYNC = 2;
   private static final int RWF_NOWAIT = 8;
   private static final int PR_SET_IO_FLUSHER = 57;
+  private static final int SYNC_FILE_RANGE_WAIT_BEFORE = 1;
+  private static final int SYNC_FILE_RANGE_WRITE = 2;
 
   /// Called by number, because glibc exports `fstat` only since version 2.33.
   private static final int SYS_FSTAT = "aarch64".equals(System.getProperty("os.arch")) ? 80 : 5;
@@ -242,6 +244,12 @@ public final class LinuxSyscalls {
 
   public static int fdatasync(int descriptor) {
     return call(FDATASYNC, descriptor, 0, 0, 0);
+  }
+
+  /// Waits for a file's running writeback, and starts that of its dirty pages.
+  public static int startWriteback(int descriptor) {
+    int flags = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE;
+    return call(find("sync_file_range"), descriptor, 0, 0, flags);
   }
 
   /// Syncs the whole file system of a descriptor.

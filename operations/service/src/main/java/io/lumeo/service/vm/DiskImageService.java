@@ -5,6 +5,7 @@ import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
+import io.lumeo.block.WritebackPacer;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.LocalCommandRunner;
@@ -21,6 +22,7 @@ import io.lumeo.service.change.ChangeSet;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.volume.StagingCopies;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.IoExceptionMapper;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
@@ -106,8 +108,7 @@ public record DiskImageService(LocalServiceContext context) {
             system,
             copy,
             image.sizeBytes(),
-            "verify",
-            progress,
+            range -> report(progress, "verify", range, image.sizeBytes()),
             address -> List.of("compare", "-F", "raw", image.qemuName(), address));
         changes.applyOrThrow(system, new Change.CompleteCopy(copy));
         var tags =
@@ -164,6 +165,7 @@ public record DiskImageService(LocalServiceContext context) {
           source ->
               List.of(
                   "convert", "-f", "raw", "-O", actualFormat.driver(), source, partial.toString());
+      var listener = exportListener(partial, volume.sizeBytes(), progress);
       try {
         var title = "%s to %s".formatted(names.address(volume), file);
         long dataBytes =
@@ -172,7 +174,7 @@ public record DiskImageService(LocalServiceContext context) {
                 handle.host(),
                 snapshot,
                 title,
-                () -> read(system, snapshot, volume.sizeBytes(), "export", progress, convert),
+                () -> read(system, snapshot, volume.sizeBytes(), listener, convert),
                 _ -> title);
         try (var written = FileChannel.open(partial)) {
           written.force(true);
@@ -186,6 +188,20 @@ public record DiskImageService(LocalServiceContext context) {
         }
       }
     }
+  }
+
+  /// `qemu-img` writes what it reads to the page cache, so its reads wait for the file's writeback.
+  private static RangeChannelDevice.TransferListener exportListener(
+      Path file, long sizeBytes, ProgressMonitor progress) {
+    var pacer = new WritebackPacer(file);
+    return range -> {
+      report(progress, "export", range, sizeBytes);
+      try {
+        pacer.onWritten(range.lengthBytes());
+      } catch (IOException e) {
+        throw IoExceptionMapper.map("write the image", e);
+      }
+    };
   }
 
   private static void requireAbsent(Path file) throws StorageException {
@@ -253,16 +269,12 @@ public record DiskImageService(LocalServiceContext context) {
       StorageSystem system,
       String snapshot,
       long sizeBytes,
-      String activity,
-      ProgressMonitor progress,
+      RangeChannelDevice.TransferListener listener,
       Function<String, List<String>> arguments)
       throws StorageSystemException {
     var data = system.delta(snapshot, null).alignedToSectors(sizeBytes).written();
     try (var channel = system.open(snapshot, List.of(new VolumeRange(0, sizeBytes)), false)) {
-      qemuImg(
-          new RangeChannelDevice(
-              channel, data, range -> report(progress, activity, range, sizeBytes)),
-          arguments);
+      qemuImg(new RangeChannelDevice(channel, data, listener), arguments);
     }
     return VolumeRange.totalBytes(data);
   }

@@ -2,6 +2,7 @@ package io.lumeo.copies.objects;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
+import io.lumeo.block.WritebackPacer;
 import io.lumeo.common.DurableFiles;
 import io.lumeo.copies.objects.ObjectStore.ObjectSummary;
 import io.lumeo.storage.IoExceptionMapper;
@@ -50,6 +51,9 @@ record DirectoryObjectStore(Path root, RateLimiter limiter, CacheDirectory cache
   /// memory.
   private static final int SLICE_BYTES = 1 << 20;
 
+  /// One pack is hashed while another is written. More would only lengthen the disk's queue.
+  private static final int MAX_PARALLEL_UPLOADS = 2;
+
   private static final String STAGING = "tmp/";
   private static final String RESERVE = "reserved-space";
   private static final int RESERVE_UNIT_BYTES = 256 << 10;
@@ -67,7 +71,7 @@ record DirectoryObjectStore(Path root, RateLimiter limiter, CacheDirectory cache
 
   @Override
   public int parallelUploads() {
-    return limiter.parallelUploads();
+    return Math.min(limiter.parallelUploads(), MAX_PARALLEL_UPLOADS);
   }
 
   @Override
@@ -84,9 +88,7 @@ record DirectoryObjectStore(Path root, RateLimiter limiter, CacheDirectory cache
                 Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
                 PosixFilePermissions.asFileAttribute(
                     PosixFilePermissions.fromString("rw-------")))) {
-          limiter
-              .limit(new ByteArrayInputStream(content))
-              .transferTo(Channels.newOutputStream(channel));
+          write(content, channel, new WritebackPacer(staged));
           channel.force(true);
         }
         keepOwner(staged);
@@ -239,6 +241,15 @@ record DirectoryObjectStore(Path root, RateLimiter limiter, CacheDirectory cache
       return OptionalLong.of(Files.getFileStore(root).getUsableSpace());
     } catch (IOException e) {
       throw failure("read", "", e);
+    }
+  }
+
+  /// The repository may be on a disk that also has volumes.
+  private void write(byte[] content, FileChannel channel, WritebackPacer pacer) throws IOException {
+    var out = Channels.newOutputStream(channel);
+    for (int at = 0; at < content.length; at += SLICE_BYTES) {
+      var slice = limiter.limit(new ByteArrayInputStream(content, at, SLICE_BYTES));
+      pacer.onWritten(slice.transferTo(out));
     }
   }
 

@@ -101,7 +101,7 @@ class DirectoryObjectStoreTest {
     assertThat(
             new DirectoryObjectStore(directory, RateLimiter.of(50 << 20), CacheDirectory.NONE)
                 .parallelUploads())
-        .isEqualTo(4);
+        .isEqualTo(2);
   }
 
   private static ObjectStore open(String address) throws InvalidArgument {
