@@ -30,6 +30,7 @@ import io.lumeo.testing.DiskFault;
 import io.lumeo.testing.SimulatedPowerSupply;
 import io.lumeo.thin.PoolClock;
 import io.lumeo.thin.ThinPool;
+import io.lumeo.thin.disk.BadRange;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
@@ -230,10 +231,25 @@ class PoolScrubTest {
     assertThat(damaged(scrub(ScrubMode.REPAIR))).isEmpty();
   }
 
+  @Test
+  void aFailedLargeReadLeavesOnlyTheBadBlockInTheErrorLog() throws Exception {
+    long bad = position("one", 3 * BLOCK);
+    data.inject(DiskFault.inRange(DiskFault.Operation.READ, bad + 4096, 512));
+
+    var checksums = system.checksums(uuid("one"), List.of(new VolumeRange(0, SIZE)), SIZE / 2);
+
+    assertThat(checksums)
+        .startsWith(DataChecksums.UNREADABLE)
+        .containsOnlyOnce(DataChecksums.UNREADABLE);
+    assertThat(volumes.damage().errors().rangesIn(0, Long.MAX_VALUE))
+        .containsExactly(new BadRange(bad, bad + BLOCK, BadRange.State.FAILED));
+    assertThat(volumes.damage().errors().virtualBlocks()).containsValue(3L).hasSize(1);
+  }
+
   /// As in openzfs/zfs#5018, where each scrub listed other files.
   @Test
   void transientReadErrorIsNotDamage() throws Exception {
-    data.inject(DiskFault.atNth(DiskFault.Operation.READ, 3));
+    data.inject(DiskFault.atNth(DiskFault.Operation.READ, 1));
 
     assertThat(scrub(ScrubMode.CHECK).affected()).isEmpty();
   }

@@ -5,15 +5,11 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Cancelled;
-import io.lumeo.storage.content.JobMemory;
+import io.lumeo.storage.content.ReadAhead;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
-import java.nio.ByteBuffer;
 import java.util.Arrays;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 
 /// Transfers a delta to a copy in batches. After an interruption, checksums show which batches have
 /// arrived. [SnapshotCopyVerifier] checks the result.
@@ -63,9 +59,8 @@ record DeltaTransfer(
   private void transfer(VolumeRangeChannel from, VolumeRangeChannel to, long before, long total)
       throws StorageSystemException {
 
-    try (var reader = Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().factory())) {
-      var next = reader.submit(() -> read(from, 0));
-      for (long at = 0; at < from.sizeBytes(); ) {
+    try (var buffers = ReadAhead.of(from)) {
+      for (long at = 0; buffers.hasNext(); ) {
         progress.report("copy", before + at, total);
         if (progress.isCancelled()) {
           throw new Cancelled(
@@ -76,34 +71,11 @@ record DeltaTransfer(
                       HumanFormat.bytes(total),
                       HumanFormat.bytes(VolumeRange.BATCH_BYTES)));
         }
-        var buffer = await(next);
-        long nextOffset = at + buffer.remaining();
-        if (nextOffset < from.sizeBytes()) {
-          next = reader.submit(() -> read(from, nextOffset));
-        }
-
+        var buffer = buffers.next();
+        int lengthBytes = buffer.remaining();
         to.write(at, buffer);
-        at = nextOffset;
+        at += lengthBytes;
       }
-    }
-  }
-
-  private static ByteBuffer read(VolumeRangeChannel from, long at) throws StorageSystemException {
-    JobMemory.require(VolumeRangeChannel.MAX_IO_BYTES, "the buffer of the copy");
-    return from.read(at, (int) Math.min(VolumeRangeChannel.MAX_IO_BYTES, from.sizeBytes() - at));
-  }
-
-  static <T> T await(Future<T> result) throws StorageSystemException {
-    try {
-      return result.get();
-    } catch (ExecutionException e) {
-      if (e.getCause() instanceof StorageSystemException failure) {
-        throw failure;
-      }
-      throw new IllegalStateException(e.getCause());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new Cancelled("the copy was interrupted; the next attempt resumes it");
     }
   }
 }

@@ -151,11 +151,7 @@ public final class SalvagedSnapshotView extends ForwardingStorageSystem {
 
     @Override
     public byte[] digest() throws StorageSystemException {
-      var digest = new PaddedDigest();
-      for (long at = 0; at < sizeBytes(); at += MAX_IO_BYTES) {
-        digest.update(read(at, (int) Math.min(MAX_IO_BYTES, sizeBytes() - at)));
-      }
-      return digest.finish();
+      return PaddedDigest.of(this);
     }
 
     @Override

@@ -17,7 +17,9 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.stream.Stream;
 
 /// Compares copies with their source snapshots by checksums that each system computes itself.
@@ -161,7 +163,7 @@ record SnapshotCopyVerifier(StorageSystem source, StorageSystem target, Progress
               Executors.newThreadPerTaskExecutor(
                   Thread.ofPlatform().daemon().name("copy-verifier").factory())) {
         var checksum = reader.submit(expected::digest);
-        if (!Arrays.equals(actual.digest(), DeltaTransfer.await(checksum))) {
+        if (!Arrays.equals(actual.digest(), await(checksum))) {
           return false;
         }
       }
@@ -169,6 +171,21 @@ record SnapshotCopyVerifier(StorageSystem source, StorageSystem target, Progress
       progress.report("verify", done, total);
     }
     return true;
+  }
+
+  private static byte[] await(Future<byte[]> checksum) throws StorageSystemException {
+    try {
+      return checksum.get();
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof StorageSystemException failure) {
+        throw failure;
+      }
+      throw new IllegalStateException(e.getCause());
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new StorageSystemException.Cancelled(
+          "the copy was interrupted; the next attempt resumes it");
+    }
   }
 
   private void checkNotCancelled(Volume copy) throws StorageSystemException.Cancelled {

@@ -1,6 +1,7 @@
 package io.lumeo.copies.backup;
 
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.ReadAhead;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
 import java.nio.ByteBuffer;
@@ -42,25 +43,19 @@ final class SlotReader {
     var reader = new SlotReader(layout, consumer);
     long done = 0;
     for (var batch : VolumeRange.batches(ranges)) {
-      try (var channel = volume.open(batch)) {
+      try (var channel = volume.open(batch);
+          var buffers = ReadAhead.of(channel)) {
         var buffer = ByteBuffer.allocate(0);
-        long position = 0;
         for (var range : batch) {
           for (long at = range.offset(); at < range.end(); ) {
             if (!buffer.hasRemaining()) {
-              buffer =
-                  channel.read(
-                      position,
-                      (int)
-                          Math.min(
-                              VolumeRangeChannel.MAX_IO_BYTES, channel.sizeBytes() - position));
-              position += buffer.remaining();
-              onProgress.accept(done + position);
+              buffer = buffers.next();
+              done += buffer.remaining();
+              onProgress.accept(done);
             }
             at += reader.copy(buffer, at, range.end());
           }
         }
-        done += position;
       }
     }
     reader.moveTo(-1);

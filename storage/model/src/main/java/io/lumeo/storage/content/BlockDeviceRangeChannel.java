@@ -88,11 +88,7 @@ public final class BlockDeviceRangeChannel implements VolumeRangeChannel {
   @Override
   public byte[] digest() throws StorageSystemException {
     flush();
-    var digest = new PaddedDigest();
-    for (long at = 0; at < sizeBytes; at += MAX_IO_BYTES) {
-      digest.update(read(at, (int) Math.min(MAX_IO_BYTES, sizeBytes - at)));
-    }
-    return digest.finish();
+    return PaddedDigest.of(this);
   }
 
   private void flush() throws StorageSystemException {

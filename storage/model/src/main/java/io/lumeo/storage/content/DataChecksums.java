@@ -4,8 +4,8 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.Sha256;
 import io.lumeo.common.text.UnitFormat;
-import java.io.IOException;
-import java.lang.foreign.MemorySegment;
+import io.lumeo.storage.StorageSystemException;
+import java.io.InterruptedIOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -34,19 +34,16 @@ public final class DataChecksums {
   /// Reads a device's medium, and returns the checksum of each of the ranges' [#units].
   ///
   /// @throws StorageException if the device as a whole is unusable
+  /// @throws InterruptedIOException if the thread is interrupted
   public static List<String> read(BlockDevice device, List<VolumeRange> ranges, int unitBytes)
-      throws StorageException {
+      throws StorageException, InterruptedIOException {
     var checksums = new ArrayList<String>();
-    for (var unit : units(ranges, unitBytes)) {
-      var data = new byte[(int) unit.lengthBytes()];
-      try {
-        device.readUncached(unit.offset(), MemorySegment.ofArray(data));
-        checksums.add(Sha256.hex(data));
-      } catch (StorageException unusable) {
-        throw unusable;
-      } catch (IOException _) {
-        checksums.add(UNREADABLE);
+    try (var reader = new UncachedChecksumReader(device, ranges)) {
+      for (var unit : units(ranges, unitBytes)) {
+        checksums.add(reader.checksum(unit));
       }
+    } catch (StorageSystemException.Cancelled _) {
+      throw new InterruptedIOException("the scrub was interrupted");
     }
     return checksums;
   }

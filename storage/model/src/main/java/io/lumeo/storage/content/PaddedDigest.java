@@ -1,6 +1,7 @@
 package io.lumeo.storage.content;
 
 import io.lumeo.common.Sha256;
+import io.lumeo.storage.StorageSystemException;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 
@@ -26,6 +27,19 @@ public final class PaddedDigest {
     } catch (CloneNotSupportedException e) {
       throw new AssertionError("this JDK's SHA-256 digest cannot be cloned", e);
     }
+  }
+
+  /// Reads all of a channel, and returns its digest.
+  ///
+  /// @throws StorageSystemException if a read fails, or the thread is interrupted
+  public static byte[] of(VolumeRangeChannel channel) throws StorageSystemException {
+    var digest = new PaddedDigest();
+    try (var buffers = ReadAhead.of(channel)) {
+      while (buffers.hasNext()) {
+        digest.update(buffers.next());
+      }
+    }
+    return digest.finish();
   }
 
   private static MessageDigest digestLeadingPad() {
