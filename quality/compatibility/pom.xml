@@ -101,20 +101,23 @@
             <artifactId>maven-failsafe-plugin</artifactId>
             <executions>
               <execution>
-                <!-- JUnit would run it last, with a core idle. At the start, the static analysis uses that core. -->
-                <id>one-core</id>
+                <!-- See FirstBatch. -->
+                <id>first-batch</id>
                 <phase>pre-integration-test</phase>
                 <goals>
                   <goal>integration-test</goal>
                 </goals>
                 <configuration>
-                  <groups>one-core</groups>
+                  <groups>first-batch</groups>
+                  <systemPropertyVariables>
+                    <junit.jupiter.execution.parallel.config.fixed.parallelism>2</junit.jupiter.execution.parallel.config.fixed.parallelism>
+                  </systemPropertyVariables>
                 </configuration>
               </execution>
               <execution>
                 <id>default</id>
                 <configuration>
-                  <groups>!one-core</groups>
+                  <groups>!first-batch</groups>
                 </configuration>
               </execution>
             </executions>

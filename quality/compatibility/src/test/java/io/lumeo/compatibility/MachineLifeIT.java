@@ -18,7 +18,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
 
 /// Follows a Debian machine with its own kernel and systemd from the installation of the package to
 /// its removal. The nightly check then recovers it from its backups. The checksums of its files and
@@ -26,7 +25,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 ///
 /// The packaged server has the pool `tank` and its state on the second disk. The third disk has a
 /// pool of `lumeo up`, which becomes a service.
-@Isolated("the guest has one processor, and its schedules and timeouts run in real time")
+@FirstBatch
 @Tag("packaging")
 @Tag("bin")
 @Tag("host")
@@ -96,7 +95,6 @@ class MachineLifeIT {
   }
 
   @Test
-  @Tag("one-core") // see the POM
   void nothingIsLostFromInstallationToRemoval() throws IOException {
     install();
     startDatabaseOnPersistentMount();
@@ -371,9 +369,10 @@ class MachineLifeIT {
         """);
   }
 
-  /// Turns periodic writeback off, so that an unsynced file stays in memory.
+  /// Turns periodic writeback off, so that an unsynced file stays in memory. The guest needs all of
+  /// its one processor, because its schedules and timeouts run in real time.
   private void boot(List<Path> attached) {
-    guest = UserModeLinuxGuest.bootSystemd(attached);
+    guest = UserModeLinuxGuest.bootSystemdWithPriority(attached);
     shell("sysctl vm.dirty_writeback_centisecs=0");
   }
 

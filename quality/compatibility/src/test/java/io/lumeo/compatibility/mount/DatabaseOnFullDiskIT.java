@@ -2,6 +2,7 @@ package io.lumeo.compatibility.mount;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.compatibility.FirstBatch;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.rig.Launcher;
@@ -13,6 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// PostgreSQL on a mounted volume, while another program fills the pool's disk. Needs root.
+@FirstBatch
 @Tag("host")
 @Tag("thin")
 @Tag("server")

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.cli.ExitCode;
+import io.lumeo.compatibility.FirstBatch;
 import io.lumeo.compatibility.LumeoUpProcess;
 import io.lumeo.compatibility.containers.PluginProcess;
 import io.lumeo.nbd.client.NbdClient;
@@ -32,6 +33,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Mounted volumes of a pool, through crashes, stopped servers and mistakes. Needs root.
+@FirstBatch
 @Tag("filesystem")
 @Tag("host")
 @Tag("service")

@@ -110,6 +110,14 @@ public final class UserModeLinuxGuest implements AutoCloseable {
   /// The guest's program search path.
   private static final String PATH = "/usr/local/sbin:/usr/sbin:/sbin:/usr/local/bin:/usr/bin:/bin";
 
+  private static final int SYSTEMD_MEMORY_MIB = 2048;
+
+  /// A command prefix. The guest's kernel starts a session anyway, and if the host schedules by
+  /// session, only the nice value of the autogroup counts.
+  private static final List<String> HIGH_PRIORITY =
+      List.of(
+          "setsid", "sh", "-c", "echo -15 >/proc/self/autogroup; exec nice -n -15 \"$@\"", "sh");
+
   /// Reads requests from the console, and runs them.
   private static final String COMMAND_LOOP =
       """
@@ -172,13 +180,25 @@ public final class UserModeLinuxGuest implements AutoCloseable {
   /// when systemd has reached `basic.target`. The host's files are in `/host`. Use only [#shell] to
   /// run commands.
   public static UserModeLinuxGuest bootSystemd(List<Path> disks) {
-    return bootSystemd(disks, 2048);
+    return bootSystemd(disks, SYSTEMD_MEMORY_MIB);
   }
 
   /// As [#bootSystemd(List)], with this much memory.
   public static UserModeLinuxGuest bootSystemd(List<Path> disks, int memoryMib) {
+    return bootSystemd(List.of(), disks, memoryMib);
+  }
+
+  private static UserModeLinuxGuest bootSystemd(
+      List<String> prefix, List<Path> disks, int memoryMib) {
     var kernel = kernelDirectory("kernel");
-    return boot(kernel, disks, List.of("mem=%dM".formatted(memoryMib)), systemdInit(kernel));
+    var options = List.of("mem=%dM".formatted(memoryMib));
+    return boot(prefix, kernel, disks, options, systemdInit(kernel));
+  }
+
+  /// As [#bootSystemd(List)], but other processes get the guest's processor only when it is idle.
+  /// That would starve another guest. Needs root.
+  public static UserModeLinuxGuest bootSystemdWithPriority(List<Path> disks) {
+    return bootSystemd(HIGH_PRIORITY, disks, SYSTEMD_MEMORY_MIB);
   }
 
   /// Does the work of an initramfs, and adds the command loop as a service.
@@ -237,17 +257,23 @@ public final class UserModeLinuxGuest implements AutoCloseable {
 
   private static UserModeLinuxGuest boot(
       Path kernelDirectory, List<Path> disks, List<String> options) {
-    return boot(kernelDirectory, disks, options, shellInit(kernelDirectory));
+    return boot(List.of(), kernelDirectory, disks, options, shellInit(kernelDirectory));
   }
 
   private static UserModeLinuxGuest boot(
-      Path kernelDirectory, List<Path> disks, List<String> options, String initScript) {
+      List<String> prefix,
+      Path kernelDirectory,
+      List<Path> disks,
+      List<String> options,
+      String initScript) {
     try {
       var directory = Files.createTempDirectory("lumeo-kernel-").toRealPath();
       var init = Files.writeString(directory.resolve("init"), initScript);
       Files.setPosixFilePermissions(init, PosixFilePermissions.fromString("rwx------"));
+      var command = new ArrayList<>(prefix);
+      command.addAll(commandLine(directory, disks, options));
       var builder =
-          new ProcessBuilder(commandLine(directory, disks, options))
+          new ProcessBuilder(command)
               .directory(kernelDirectory.toFile())
               .redirectError(directory.resolve("kernel.log").toFile());
       var rig =
