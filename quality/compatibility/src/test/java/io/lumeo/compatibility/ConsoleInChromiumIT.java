@@ -64,7 +64,7 @@ class ConsoleInChromiumIT {
         browser = browser.with("LUMEO_PICTURES", ROOT.resolve("docs/images/console").toString());
       }
       var visitor = browser;
-      HostNetworkLock.exclusively(() -> visitor.run("browse").expectSuccess());
+      HostNetworkLock.shared(() -> visitor.run("browse").expectSuccess());
     }
   }
 

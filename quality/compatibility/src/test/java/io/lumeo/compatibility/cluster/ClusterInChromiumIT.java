@@ -74,7 +74,7 @@ class ClusterInChromiumIT {
           browser = browser.with("LUMEO_PICTURES", ROOT.resolve("docs/images/console").toString());
         }
         var visitor = browser;
-        HostNetworkLock.exclusively(() -> visitor.run("browse").expectSuccess());
+        HostNetworkLock.shared(() -> visitor.run("browse").expectSuccess());
       }
     }
   }

@@ -183,7 +183,7 @@ class S3WebTrafficIT {
                 "--no-proxy-server",
                 "--disable-gpu",
                 "--user-data-dir=" + directory.resolve("browser")));
-    HostNetworkLock.exclusively(() ->
+    HostNetworkLock.shared(() ->
         assertThat(browser.run("--dump-dom", url).expectSuccess().stdout())
             .contains("<body>" + text));
   }
