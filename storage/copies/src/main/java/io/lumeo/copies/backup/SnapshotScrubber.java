@@ -60,6 +60,10 @@ final class SnapshotScrubber {
   /// Many snapshots usually share a difference, which is located only once.
   private final Set<Difference> located = new HashSet<>();
 
+  private interface PoolRead<T> {
+    T run() throws StorageSystemException;
+  }
+
   private record Difference(int slot, ResticId expected, String actual) {}
 
   /// @param intact the slots that equal the backup
@@ -178,8 +182,8 @@ final class SnapshotScrubber {
   List<DamagedBlock> findUnreadable(Volume volume, List<VolumeRange> ranges)
       throws StorageSystemException {
     var units = DataChecksums.units(ranges, READ_BYTES);
-    throttle((int) VolumeRange.totalBytes(units));
-    var checksums = system.checksums(volume.uuid(), ranges, READ_BYTES).iterator();
+    var checksums =
+        throttled(ranges, () -> system.checksums(volume.uuid(), ranges, READ_BYTES)).iterator();
     var blocks = new ArrayList<DamagedBlock>();
     for (var unit : units) {
       if (checksums.next().equals(DataChecksums.UNREADABLE)) {
@@ -211,8 +215,9 @@ final class SnapshotScrubber {
         next = slots.nextSetBit(next + 1);
       }
       var ranges = layout.rangesOf(batch);
-      throttle((int) VolumeRange.totalBytes(ranges));
-      var checksums = system.checksums(snapshot.uuid(), ranges, layout.blobBytes()).iterator();
+      var checksums =
+          throttled(ranges, () -> system.checksums(snapshot.uuid(), ranges, layout.blobBytes()))
+              .iterator();
       for (int slot : batch.stream().toArray()) {
         var actual = checksums.next();
         if (!actual.equals(image.table().get(slot).toString())) {
@@ -225,12 +230,18 @@ final class SnapshotScrubber {
     return differences;
   }
 
-  private void throttle(int bytes) throws StorageSystemException {
+  /// Waits after the read for what is left of its time. A wait before it would add to the time of
+  /// the disk, and halve the rate of a disk that is as fast as the limit.
+  private <T> T throttled(List<VolumeRange> ranges, PoolRead<T> read)
+      throws StorageSystemException {
     if (progress.isCancelled()) {
       throw new StorageSystemException.Cancelled("the comparison with the backups was stopped");
     }
+    long deadline = limiter.reserve((int) VolumeRange.totalBytes(ranges));
+    var result = read.run();
     try {
-      limiter.acquire(bytes);
+      limiter.await(deadline);
+      return result;
     } catch (InterruptedIOException e) {
       throw IoExceptionMapper.map("finish the scrub", e);
     }
@@ -311,8 +322,7 @@ final class SnapshotScrubber {
           });
     }
     var units = DataChecksums.units(layout.rangesOf(slots), MappedRange.UNIT_BYTES);
-    throttle((int) VolumeRange.totalBytes(units));
-    var sectors = tracker.sectors(snapshot, units);
+    var sectors = throttled(units, () -> tracker.sectors(snapshot, units));
     var blocks = new ArrayList<DamagedBlock>();
     for (var unit : units) {
       var data = good.get(layout.slotAt(unit.offset()));

@@ -60,8 +60,26 @@ public final class RateLimiter {
   ///
   /// @throws InterruptedIOException if the thread is interrupted
   public void acquire(int bytes) throws InterruptedIOException {
+    await(reserve(bytes));
+  }
+
+  /// Counts bytes without waiting, and returns the deadline for [#await]. The time that the caller
+  /// takes to transfer them in between is part of the wait.
+  public long reserve(int bytes) {
     long now = nanos.getAsLong();
-    await(now + bucket.reserve(bytes, now));
+    return now + bucket.reserve(bytes, now);
+  }
+
+  /// Waits for the deadline of a [reservation][#reserve].
+  ///
+  /// @throws InterruptedIOException if the thread is interrupted
+  public void await(long deadline) throws InterruptedIOException {
+    for (long left = deadline - nanos.getAsLong(); left > 0; left = deadline - nanos.getAsLong()) {
+      if (Thread.currentThread().isInterrupted()) {
+        throw new InterruptedIOException("interrupted");
+      }
+      park.accept(left);
+    }
   }
 
   /// How many uploads may share this rate. If more did, none would complete for a long time, and an
@@ -80,14 +98,5 @@ public final class RateLimiter {
         return count;
       }
     };
-  }
-
-  private void await(long deadline) throws InterruptedIOException {
-    for (long left = deadline - nanos.getAsLong(); left > 0; left = deadline - nanos.getAsLong()) {
-      if (Thread.currentThread().isInterrupted()) {
-        throw new InterruptedIOException("interrupted");
-      }
-      park.accept(left);
-    }
   }
 }

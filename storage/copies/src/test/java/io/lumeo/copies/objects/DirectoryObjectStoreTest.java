@@ -93,6 +93,20 @@ class DirectoryObjectStoreTest {
   }
 
   @Test
+  void theTimeOfAReservedTransferCountsTowardsItsWait() throws Exception {
+    var nanos = new AtomicLong();
+    var limiter = new RateLimiter(1 << 20, nanos::get, nanos::addAndGet);
+
+    for (int batch = 0; batch < 3; batch++) {
+      long deadline = limiter.reserve(1 << 20);
+      nanos.addAndGet(Duration.ofMillis(800).toNanos());
+      limiter.await(deadline);
+    }
+
+    assertThat(Duration.ofNanos(nanos.get())).isEqualTo(Duration.ofSeconds(3));
+  }
+
+  @Test
   void aLowLimitIsNotSpreadOverSeveralUploads() throws InvalidArgument {
     assertThat(
             new DirectoryObjectStore(directory, RateLimiter.of(2 << 20), CacheDirectory.NONE)
