@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// A disk serves requests in order, so a commit waits for the whole queue once for each of its
 /// writes. A backlog therefore waits here instead, where it delays only its own client:
 ///
-/// - A client with no request in flight never waits.
+/// - A client may always have two requests in flight, so that the disk has one to continue with.
 /// - Further requests start in order, up to a limit that is the same for every client.
 /// - The limit follows the disk's latency, like the queue depth of Linux's Kyber scheduler. The
 ///   target is short while clients compete. A single client gets a longer queue, which the disk can
@@ -26,9 +26,10 @@ public final class IoScheduler {
   /// request.
   static final long REQUEST_COST_BYTES = 32 << 10;
 
+  static final int MIN_DEPTH = 2;
   static final long MAX_LIMIT_BYTES = 8 << 20;
 
-  /// The shortest target. A slower disk gets twice the latency that it has when it is idle.
+  /// The shortest target. A slower disk gets one and a half times its latency without a queue.
   static final Duration MIN_TARGET = Duration.ofMillis(4);
 
   static final int SINGLE_CLIENT_FACTOR = 8;
@@ -37,7 +38,7 @@ public final class IoScheduler {
   private static final long INITIAL_LIMIT_BYTES = 2 << 20;
 
   /// Longer requests say more about the disk's bandwidth than about its latency.
-  private static final long SMALL_REQUEST_COST_BYTES = (64 << 10) + REQUEST_COST_BYTES;
+  private static final long SMALL_REQUEST_BYTES = 64 << 10;
 
   // The most that the limit changes while one limit's worth of requests completes.
   private static final double MAX_GROWTH = 0.25;
@@ -54,7 +55,11 @@ public final class IoScheduler {
   // Guarded by the lock.
   private final Map<Object, ClientQueue> queues = new HashMap<>();
   private double limitBytes = INITIAL_LIMIT_BYTES;
-  private long inFlightBytes;
+
+  /// The requests in flight beyond the minimum depth of their clients.
+  private int extraRequests;
+
+  private int largeRequests;
   private long idleLatencyNanos;
   private @Nullable Object lastClient;
   private long lastRequestNanos;
@@ -167,14 +172,17 @@ public final class IoScheduler {
   }
 
   private boolean fits(ClientQueue queue, Request request) {
-    return queue.inFlightBytes == 0 || queue.inFlightBytes + request.costBytes() <= limitBytes;
+    return queue.inFlightRequests < MIN_DEPTH
+        || queue.inFlightBytes + request.costBytes() <= limitBytes;
   }
 
   private void start(ClientQueue queue, Request request) {
     queue.inFlightBytes += request.costBytes();
-    inFlightBytes += request.costBytes();
+    queue.inFlightRequests++;
+    extraRequests += queue.inFlightRequests > MIN_DEPTH ? 1 : 0;
+    largeRequests += request.isLarge() ? 1 : 0;
     request.isInFlight = true;
-    request.isUnqueued = inFlightBytes <= queues.size() * SMALL_REQUEST_COST_BYTES;
+    request.isUnqueued = extraRequests == 0 && largeRequests == 0;
     if (request.turn != null) {
       request.turn.signal();
     }
@@ -210,9 +218,11 @@ public final class IoScheduler {
       }
       request.isInFlight = false;
       queue.inFlightBytes -= request.costBytes();
-      inFlightBytes -= request.costBytes();
+      extraRequests -= queue.inFlightRequests > MIN_DEPTH ? 1 : 0;
+      largeRequests -= request.isLarge() ? 1 : 0;
+      queue.inFlightRequests--;
       startWaiting(queue);
-      if (queue.inFlightBytes == 0) {
+      if (queue.inFlightRequests == 0) {
         queues.remove(request.client);
       }
     } finally {
@@ -237,7 +247,7 @@ public final class IoScheduler {
       idleLatencyNanos += (latencyNanos - idleLatencyNanos) / IDLE_LATENCY_WEIGHT;
     }
     long targetNanos =
-        Math.max(MIN_TARGET.toNanos(), 2 * idleLatencyNanos)
+        Math.max(MIN_TARGET.toNanos(), idleLatencyNanos * 3 / 2)
             * (isContended(now) ? 1 : SINGLE_CLIENT_FACTOR);
     double change = Math.clamp((double) targetNanos / latencyNanos - 1, -MAX_DECLINE, MAX_GROWTH);
     if (change < 0 || !queue.waiting.isEmpty()) {
@@ -250,6 +260,7 @@ public final class IoScheduler {
   private static final class ClientQueue {
     private final ArrayDeque<Request> waiting = new ArrayDeque<>();
     private int waitingReads;
+    private int inFlightRequests;
     private long inFlightBytes;
   }
 
@@ -260,8 +271,8 @@ public final class IoScheduler {
     private @Nullable Condition turn;
     private boolean isInFlight;
 
-    /// Whether it started with about one small request in flight for each client. No limit could
-    /// make its latency shorter.
+    /// Whether only small requests were in flight when it started, and no more than any limit
+    /// allows.
     private boolean isUnqueued;
 
     private boolean isTransferring;
@@ -271,6 +282,10 @@ public final class IoScheduler {
       this.client = client;
       this.direction = direction;
       this.lengthBytes = lengthBytes;
+    }
+
+    boolean isLarge() {
+      return lengthBytes > SMALL_REQUEST_BYTES;
     }
 
     long costBytes() {

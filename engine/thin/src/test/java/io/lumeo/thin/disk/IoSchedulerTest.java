@@ -70,7 +70,7 @@ class IoSchedulerTest {
     long laterWaitNanos = run(300);
 
     assertThat(firstWaitNanos).isLessThan(50 * MILLISECOND);
-    assertThat(laterWaitNanos).isLessThan(10 * MILLISECOND);
+    assertThat(laterWaitNanos).isLessThan(20 * MILLISECOND);
     assertThat((double) (busyNanos - busyBefore) / (nowNanos - began)).isGreaterThan(0.9);
   }
 
