@@ -130,6 +130,7 @@ public final class CommandAllowlist {
       lvm vgcfgrestore --config {CONFIG} -f {BACKUP} {NAME}
       dmsetup status --noflush
       dmsetup info -c --noheadings --separator {TAB} -o name,uuid
+      dmsetup info -c --noheadings --separator {TAB} -o major,minor,uuid
       dmsetup message {TARGET} 0 {MESSAGE}
       dmsetup remove {HALF_BUILT}
       dmsetup table --target crypt
