@@ -1370,7 +1370,7 @@ groups:
         annotations:
           summary: "Operations on volume {{ $labels.vg }}/{{ $labels.lv }} on {{ $labels.host }} take {{ $value | humanizeDuration }} to complete"
           description: "Applications that use this volume are slowed down."
-          next_steps: "iostat -x 5 3 # read-only; run it on host {{ $labels.host }}\nlumeo doctor --system '{{ $labels.host }}' # read-only"
+          next_steps: "lumeo iostat --system '{{ $labels.host }}' # read-only\nlumeo doctor --system '{{ $labels.host }}' # read-only"
       - alert: PlanUnfinished
         expr: "lumeo_unfinished_plans >= 1"
         for: "900s"

@@ -9,6 +9,7 @@ module io.lumeo.block {
 
   exports io.lumeo.block;
   exports io.lumeo.block.holder;
+  exports io.lumeo.block.stats;
   exports io.lumeo.block.linux to
       io.lumeo.agent,
       io.lumeo.cluster.erasure,

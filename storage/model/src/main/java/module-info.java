@@ -13,4 +13,5 @@ module io.lumeo.storage {
   exports io.lumeo.storage.naming;
   exports io.lumeo.storage.content;
   exports io.lumeo.storage.health;
+  exports io.lumeo.storage.iostat;
 }

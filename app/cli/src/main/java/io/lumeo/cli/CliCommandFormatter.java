@@ -37,6 +37,7 @@ public final class CliCommandFormatter implements RemedyCommandFormatter {
       case SERVE_POOL -> "up {directory}";
       case DIAGNOSE -> "doctor --system {host}";
       case SHOW_HOST -> "system show --system {host}";
+      case SHOW_IO -> "iostat --system {host}";
       case FORECAST -> "forecast {name} --system {host}";
       case MEASURE_LAYOUTS -> "tune layout";
       case ADD_CHANNEL -> "channel add";

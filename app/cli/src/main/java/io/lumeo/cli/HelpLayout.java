@@ -31,7 +31,8 @@ public final class HelpLayout {
       List.of(
           new Topic("Volumes", "up volume snapshot pool auto-extend migration"),
           new Topic("Protection", "policy backup trash"),
-          new Topic("Monitoring", "doctor login system alerts channel forecast report audit"),
+          new Topic(
+              "Monitoring", "doctor login system alerts channel iostat forecast report audit"),
           new Topic("Cluster", "cluster client access-key"),
           new Topic("Containers", "csi docker-plugin snapshotter"),
           new Topic("Administration", "service config helper lvm tune plan state completion help"));

@@ -1,19 +1,25 @@
 package io.lumeo.rest;
 
+import io.lumeo.block.stats.IoCounters;
+import io.lumeo.block.stats.OperationCounters;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.pools.NbdExportView;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.ThinPoolView;
+import io.lumeo.storage.iostat.IoSource;
 import io.lumeo.storage.naming.IoLimitTags;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.volume.ThinVolume;
 import io.prometheus.metrics.config.EscapingScheme;
 import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
+import io.prometheus.metrics.model.snapshots.ClassicHistogramBuckets;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.HistogramSnapshot;
+import io.prometheus.metrics.model.snapshots.HistogramSnapshot.HistogramDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.InfoSnapshot;
 import io.prometheus.metrics.model.snapshots.InfoSnapshot.InfoDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
@@ -21,7 +27,9 @@ import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 
@@ -56,6 +64,7 @@ record PoolMetricsExporter(PoolHandle volumes, String version) {
     return out -> {
       write(out, build());
       writeExports(out, pool, volumes.exports());
+      writeLatencies(out, pool, list);
       writeLimits(out, pool, list);
       writePool(out, pool);
       write(
@@ -101,6 +110,41 @@ record PoolMetricsExporter(PoolHandle volumes, String version) {
             "throttled_seconds",
             "Time that connections have waited for the I/O limits.",
             one -> one.io().throttledMillis() / 1000.0));
+  }
+
+  /// Writes the histograms of existing volumes that have had clients, and of the disks.
+  private void writeLatencies(OutputStream out, ThinPoolView pool, List<ThinVolume> list)
+      throws IOException {
+    var names = new HashMap<String, String>();
+    list.forEach(volume -> names.put(volumes.volumes().uuid(volume), volume.name()));
+    var sources = volumes.ioCounters().sources();
+    writeLatencies(
+        out,
+        new MetricFamilyBuilder<>(
+            "export",
+            sources.stream()
+                .filter(it -> it.kind() == IoSource.Kind.VOLUME && names.containsKey(it.uuid()))
+                .toList(),
+            it ->
+                Labels.of(
+                    "pool", pool.name(), "export", Objects.requireNonNull(names.get(it.uuid())))));
+    writeLatencies(
+        out,
+        new MetricFamilyBuilder<>(
+            "disk",
+            sources.stream().filter(it -> it.kind() == IoSource.Kind.DISK).toList(),
+            it -> Labels.of("pool", pool.name(), "disk", it.name())));
+  }
+
+  private static void writeLatencies(OutputStream out, MetricFamilyBuilder<IoSource> family)
+      throws IOException {
+    write(
+        out,
+        family.histogram("request_duration_seconds", "Latency of requests.", IoSource::counters),
+        family.gauge(
+            "oldest_request_seconds",
+            "How long the oldest unanswered request has waited.",
+            it -> Objects.requireNonNullElse(it.counters().oldestPendingMicros(), 0L) / 1e6));
   }
 
   private static void writeLimits(OutputStream out, ThinPoolView pool, List<ThinVolume> volumes)
@@ -173,6 +217,25 @@ record PoolMetricsExporter(PoolHandle volumes, String version) {
         gauge.dataPoint(point.value(value.applyAsDouble(item)).build());
       }
       return gauge.build();
+    }
+
+    HistogramSnapshot histogram(String name, String help, Function<T, IoCounters> value) {
+      var histogram = HistogramSnapshot.builder().name("lumeo_" + subject + "_" + name).help(help);
+      var bounds = OperationCounters.bucketBoundsSeconds();
+      for (var item : items) {
+        value
+            .apply(item)
+            .byOperation()
+            .forEach((operation, counters) ->
+                histogram.dataPoint(
+                    HistogramDataPointSnapshot.builder()
+                        .labels(labels.apply(item).add("op", JsonRecordMapper.enumName(operation)))
+                        .classicHistogramBuckets(
+                            ClassicHistogramBuckets.of(bounds, counters.histogram()))
+                        .sum(counters.totalSeconds())
+                        .build()));
+      }
+      return histogram.build();
     }
 
     CounterSnapshot counter(String name, String help, ToDoubleFunction<T> value) {

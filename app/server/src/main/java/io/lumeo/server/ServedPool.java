@@ -3,6 +3,8 @@ package io.lumeo.server;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
+import io.lumeo.block.stats.IoCounters;
+import io.lumeo.block.stats.OperationCounters;
 import io.lumeo.cluster.network.NbdServerCredentials;
 import io.lumeo.cluster.network.NbdServerDirectory;
 import io.lumeo.cluster.network.NbdServerNames;
@@ -43,12 +45,12 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -268,7 +270,7 @@ public final class ServedPool implements Closeable {
               view(
                   volume,
                   clients.getOrDefault(volume.id(), List.of()),
-                  io.getOrDefault(volume.name(), IoCountersView.NONE)))
+                  io.getOrDefault(volumes.uuid(volume), IoCountersView.NONE)))
           .toList();
     }
 
@@ -280,7 +282,14 @@ public final class ServedPool implements Closeable {
               view(
                   volume,
                   clients().getOrDefault(volume.id(), List.of()),
-                  io().getOrDefault(volume.name(), IoCountersView.NONE)));
+                  io().getOrDefault(volumes.uuid(volume), IoCountersView.NONE)));
+    }
+
+    @Override
+    public Optional<Map<String, IoCounters>> ioCounters() {
+      return Optional.of(
+          nbd.statistics().exports().entrySet().stream()
+              .collect(Collectors.toMap(Map.Entry::getKey, export -> export.getValue().io())));
     }
 
     @Override
@@ -291,19 +300,8 @@ public final class ServedPool implements Closeable {
     @Override
     public <T> T runExclusively(ThinVolume volume, ExclusiveOperation<T> change)
         throws IOException {
-      var result =
-          exports.withExclusiveAccess(volume, id -> clients().getOrDefault(id, List.of()), change);
-      forgetIfGone(volume.name());
-      return result;
-    }
-  }
-
-  /// A deleted volume's counters are dropped.
-  private void forgetIfGone(String volume) throws StorageException {
-    try {
-      volumes.get(volume);
-    } catch (StorageException.NotFound _) {
-      nbd.removeStatistics(volume);
+      return exports.withExclusiveAccess(
+          volume, id -> clients().getOrDefault(id, List.of()), change);
     }
   }
 
@@ -317,7 +315,7 @@ public final class ServedPool implements Closeable {
                 Collectors.mapping(NbdServer.ConnectedClient::address, Collectors.toList())));
   }
 
-  /// The I/O counters of every export ever opened, by name.
+  /// The I/O counters of the exports that have had clients, by UUID.
   private Map<String, IoCountersView> io() {
     return nbd.statistics().exports().entrySet().stream()
         .collect(Collectors.toMap(Map.Entry::getKey, export -> io(export.getValue())));
@@ -325,7 +323,7 @@ public final class ServedPool implements Closeable {
 
   private static IoCountersView io(NbdExportStatistics export) {
     var commands = export.commands();
-    var none = new NbdCommandStatistics(0, 0, 0, 0);
+    var none = new NbdCommandStatistics(0, 0, 0);
     var read = commands.getOrDefault(NbdCommand.READ, none);
     var written = commands.getOrDefault(NbdCommand.WRITE, none);
     var flushed = commands.getOrDefault(NbdCommand.FLUSH, none);
@@ -335,10 +333,14 @@ public final class ServedPool implements Closeable {
         read.requests(),
         written.requests(),
         flushed.requests(),
-        TimeUnit.NANOSECONDS.toMillis(read.deviceNanos()),
-        TimeUnit.NANOSECONDS.toMillis(written.deviceNanos()),
-        TimeUnit.NANOSECONDS.toMillis(flushed.deviceNanos()),
-        TimeUnit.NANOSECONDS.toMillis(export.throttledNanos()));
+        millis(export.io().reads()),
+        millis(export.io().writes()),
+        millis(export.io().flushes()),
+        Objects.requireNonNullElse(export.io().throttledMicros(), 0L) / 1000);
+  }
+
+  private static long millis(@Nullable OperationCounters counters) {
+    return counters == null ? 0 : Math.round(counters.totalSeconds() * 1000);
   }
 
   private NbdExportView view(ThinVolume volume, List<String> clients, IoCountersView io) {

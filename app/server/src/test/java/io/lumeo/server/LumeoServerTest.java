@@ -24,6 +24,7 @@ import io.lumeo.service.client.PoolServerClient;
 import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.client.ServedPoolMarker;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.iostat.IoSource;
 import io.lumeo.storage.naming.IoLimitTags;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.testing.TestTimeouts;
@@ -279,6 +280,10 @@ class LumeoServerTest extends LumeoServerTestBase {
         client.read(0, MemorySegment.ofArray(new byte[512]));
       }
       assertThat(server.volumes().exports().getFirst().io().readBytes()).isEqualTo(512);
+      assertThat(server.volumes().ioCounters().sources())
+          .extracting(IoSource::kind, source -> source.counters().reads().bytes())
+          .contains(tuple(IoSource.Kind.VOLUME, 512L))
+          .hasSize(3);
       server.volumes().volumes().createVolume("more", 1 << 20, Set.of(), null, null);
       assertThatThrownBy(() -> connectAndClose(server, ""))
           .hasMessageContaining("there are 2 volumes and no default");

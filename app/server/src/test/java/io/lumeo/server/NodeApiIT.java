@@ -270,6 +270,24 @@ class NodeApiIT {
   }
 
   @Test
+  @Order(1)
+  void iostatAndMetricsShowVolumesAndDisks() throws IOException {
+    try (var device = cluster.connect("v")) {
+      device.read(0, MemorySegment.ofArray(new byte[4096]));
+      assertThat(cluster.lumeo("iostat"))
+          .containsPattern("(?m)^  \\S*v +0 +0 +0 ")
+          .contains("disk datanode-1/disk-1")
+          .doesNotContain("n/a", "note:");
+      assertThat(plain("gateway-1", "GET", "/metrics"))
+          .containsPattern(
+              "lumeofs_volume_request_duration_seconds_count\\{.*op=\"read\".*} [1-9]");
+    }
+    assertThat(plain(DATANODE, "GET", "/metrics"))
+        .containsPattern("lumeofs_disk_request_duration_seconds_count\\{.*op=\"write\".*} [1-9]");
+    assertThat(plain(DATANODE, "GET", "/api/v1/stats/io")).doesNotStartWith("200");
+  }
+
+  @Test
   @Order(5)
   void anAsyncWalIsLabelledEverywhereAndTheCacheAnswersReads() throws IOException {
     for (var name : List.of(DATANODE, "datanode-2")) {

@@ -15,6 +15,7 @@ public enum RemedyAction {
   SERVE_POOL("directory"),
   DIAGNOSE("host"),
   SHOW_HOST("host"),
+  SHOW_IO("host"),
   FORECAST("name", "host"),
   MEASURE_LAYOUTS,
   SILENCE_ALERTS,

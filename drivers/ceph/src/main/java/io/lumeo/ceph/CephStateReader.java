@@ -90,7 +90,7 @@ final class CephStateReader {
   }
 
   /// Empty if no manager responds or the user lacks manager capabilities.
-  private Optional<CephJsonValue> poolTotals() throws StorageSystemException {
+  Optional<CephJsonValue> poolTotals() throws StorageSystemException {
     var query =
         CephClient.jsonCommand(client.ceph("pg", "dump", "pools")).withTimeout(MANAGER_TIMEOUT);
     try {

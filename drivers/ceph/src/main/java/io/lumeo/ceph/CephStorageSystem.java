@@ -21,6 +21,7 @@ import io.lumeo.storage.content.VolumeRangeChannel;
 import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.ProblemCollector;
 import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.iostat.IoSample;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.ExecutablePlan;
@@ -166,6 +167,11 @@ final class CephStorageSystem implements StorageSystem {
             new UsageSample(
                 it.uuid(), poll.stats().usage(it.pool()), null, poll.stats().health(it.pool())))
         .toList();
+  }
+
+  @Override
+  public IoSample ioCounters(Inventory seen) throws StorageSystemException {
+    return CephIoCounters.of(reader.poolTotals(), cachedScan().pools());
   }
 
   private CachedStats poll() throws StorageSystemException {

@@ -41,6 +41,27 @@ class RecordedCephTest {
     expectTheExample(CommandTranscript.read(fileOf(release)).replay(), state);
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"16", "18"})
+  void poolsHaveIoCountersWithoutLatency(String release, @TempDir Path state) throws Exception {
+    var host = CommandTranscript.read(fileOf(release)).replay();
+    var system =
+        CephTestClient.of(host, Map.of("pools", POOL), state, InstantSource.fixed(Instant.EPOCH))
+            .system();
+    var seen = system.inventory();
+
+    var sample = system.ioCounters(seen);
+
+    assertThat(sample.notes()).singleElement().asString().contains("no latency");
+    assertThat(sample.sources())
+        .singleElement()
+        .satisfies(source -> {
+          assertThat(source.uuid()).isEqualTo(seen.pools().getFirst().uuid());
+          assertThat(source.counters().writes().count()).isPositive();
+          assertThat(source.counters().writes().micros()).isNull();
+        });
+  }
+
   /// Of the pool that [RealCephIT] makes.
   static void expectTheExample(CommandRunner host, Path state) throws StorageSystemException {
     var ceph =

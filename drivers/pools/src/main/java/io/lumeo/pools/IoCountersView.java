@@ -1,7 +1,5 @@
 package io.lumeo.pools;
 
-import io.lumeo.storage.VolumeIoCounters;
-
 /// The read and write counters of an export since the server started. Two samples give a rate.
 ///
 /// @param readMillis the total duration of all reads; likewise for writes and flushes
@@ -18,14 +16,4 @@ public record IoCountersView(
     long throttledMillis) {
   /// All counters zero.
   public static final IoCountersView NONE = new IoCountersView(0, 0, 0, 0, 0, 0, 0, 0, 0);
-
-  VolumeIoCounters toModel() {
-    return new VolumeIoCounters(
-        readCount,
-        readBytes,
-        readMillis,
-        writeCount + flushCount,
-        writtenBytes,
-        writeMillis + flushMillis);
-  }
 }

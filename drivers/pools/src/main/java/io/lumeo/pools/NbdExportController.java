@@ -1,8 +1,10 @@
 package io.lumeo.pools;
 
+import io.lumeo.block.stats.IoCounters;
 import io.lumeo.thin.volume.ThinVolume;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /// Lists a pool's NBD exports and locks out their clients during changes.
@@ -21,6 +23,11 @@ public interface NbdExportController {
   /// @throws IOException if the exports cannot be listed
   default Optional<NbdExportView> export(ThinVolume volume) throws IOException {
     return exports().stream().filter(export -> export.name().equals(volume.name())).findFirst();
+  }
+
+  /// Returns the counters of the volumes that have had clients, by UUID; empty without a server.
+  default Optional<Map<String, IoCounters>> ioCounters() {
+    return Optional.empty();
   }
 
   /// Runs `change` while no client has the volume open or can open it: a disk must not change under

@@ -1,11 +1,6 @@
 package io.lumeo.pools;
 
-import io.lumeo.storage.Inventory;
-import io.lumeo.storage.VolumeIoCounters;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// The status of an NBD export.
@@ -33,22 +28,5 @@ public record NbdExportView(
   /// Whether clients use the export or have used it.
   public boolean hasBeenUsed() {
     return connectionCount > 0 || !io.equals(IoCountersView.NONE);
-  }
-
-  /// The counters of the exports that have been used, by volume UUID.
-  public static Map<String, VolumeIoCounters> ioCounters(
-      Inventory seen, List<NbdExportView> exports) {
-    var byName =
-        exports.stream()
-            .filter(NbdExportView::hasBeenUsed)
-            .collect(Collectors.toMap(NbdExportView::name, NbdExportView::io));
-    var counters = new HashMap<String, VolumeIoCounters>();
-    for (var volume : seen.volumes()) {
-      var io = byName.get(volume.storedName());
-      if (io != null) {
-        counters.put(volume.uuid(), io.toModel());
-      }
-    }
-    return counters;
   }
 }

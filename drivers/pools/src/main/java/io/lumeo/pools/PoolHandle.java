@@ -10,6 +10,8 @@ import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeDamage;
 import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.iostat.IoSample;
+import io.lumeo.storage.iostat.IoSource;
 import io.lumeo.storage.naming.NbdExportNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.thin.AutoExtendConfig;
@@ -104,6 +106,22 @@ public class PoolHandle implements Closeable {
   /// @throws IOException if they cannot be listed
   public List<NbdExportView> exports() throws IOException {
     return exportController.exports();
+  }
+
+  /// Returns the I/O counters of the volumes that have had clients, and of the disks.
+  public IoSample ioCounters() {
+    var served = exportController.ioCounters();
+    if (served.isEmpty()) {
+      return IoSample.missing("no server is running for this pool, so its I/O is not counted");
+    }
+    var sources = new ArrayList<IoSource>();
+    served.get().forEach((uuid, counters) -> sources.add(IoSource.ofVolume(uuid, counters)));
+    volumes
+        .diskCounters()
+        .forEach((disk, counters) ->
+            sources.add(
+                new IoSource(IoSource.Kind.DISK, volumes.uuid().toString(), disk, "", counters)));
+    return IoSample.of(sources);
   }
 
   /// Finds an export by any name that an NBD client can use, such as `VOLUME@SNAPSHOT`.

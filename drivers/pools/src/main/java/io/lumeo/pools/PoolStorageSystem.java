@@ -14,7 +14,6 @@ import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.StalePlan;
 import io.lumeo.storage.UsageSample;
-import io.lumeo.storage.VolumeIoCounters;
 import io.lumeo.storage.content.BlockDeviceRangeChannel;
 import io.lumeo.storage.content.CloneBasedInspector;
 import io.lumeo.storage.content.DataChecksums;
@@ -26,6 +25,7 @@ import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
+import io.lumeo.storage.iostat.IoSample;
 import io.lumeo.storage.naming.SnapshotAliasMapper;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -176,8 +176,8 @@ public final class PoolStorageSystem implements StorageSystem {
   }
 
   @Override
-  public Map<String, VolumeIoCounters> ioCounters(Inventory seen) throws StorageSystemException {
-    return withPool(pool -> NbdExportView.ioCounters(seen, pool.exports()));
+  public IoSample ioCounters(Inventory seen) throws StorageSystemException {
+    return withPool(PoolHandle::ioCounters);
   }
 
   @Override

@@ -82,4 +82,9 @@ public interface NbdExport extends Closeable {
   /// Releases this connection's hold. The device is closed only if nothing else needs it.
   @Override
   void close() throws IOException;
+
+  /// The UUID of the volume, if it has one. It identifies the export in statistics and I/O limits.
+  default Optional<String> uuid() {
+    return contentId().map(NbdContentId::uuid);
+  }
 }

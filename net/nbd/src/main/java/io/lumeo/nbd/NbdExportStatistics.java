@@ -1,5 +1,6 @@
 package io.lumeo.nbd;
 
+import io.lumeo.block.stats.IoCounters;
 import io.lumeo.nbd.protocol.NbdCommand;
 import java.util.Map;
 
@@ -7,10 +8,10 @@ import java.util.Map;
 ///
 /// @param connections currently open
 /// @param connectionsTotal opened since the start
-/// @param throttledNanos how long connections have waited for the I/O limits, in total
 /// @param commands one entry for each command except [NbdCommand#DISCONNECT]
+/// @param io a latency runs from reading the request off the socket until its reply is ready
 public record NbdExportStatistics(
     int connections,
     long connectionsTotal,
-    long throttledNanos,
-    Map<NbdCommand, NbdCommandStatistics> commands) {}
+    Map<NbdCommand, NbdCommandStatistics> commands,
+    IoCounters io) {}

@@ -12,8 +12,8 @@ import java.util.Map;
 /// @param stalled connections closed because the client stalled mid-message
 /// @param bytesInFlight the buffer memory held by requests
 /// @param bufferBytes the buffer memory held by requests and connections
-/// @param exports by name, those opened at least once and not
-///   [removed][io.lumeo.nbd.server.NbdServer#removeStatistics]
+/// @param exports by [UUID][NbdExport#uuid], or else by name: all that have clients, and the
+///   thousand others that had one last
 public record NbdServerStatistics(
     int connections,
     long accepted,

@@ -3,6 +3,7 @@ package io.lumeo.nbd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.MemoryDevice;
+import io.lumeo.block.stats.IoCounters;
 import io.lumeo.nbd.RawNbdClient.SimpleReply;
 import io.lumeo.nbd.protocol.NbdCommand;
 import io.lumeo.nbd.protocol.NbdError;
@@ -10,6 +11,7 @@ import io.lumeo.nbd.server.NbdServerFixture;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.HashSet;
+import java.util.Objects;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -43,6 +45,23 @@ class OutOfOrderTest {
     device.release(1);
     assertThat(client.simpleReply()).isEqualTo(new SimpleReply(0, 1));
     client.receive(512);
+  }
+
+  @Test
+  void aRequestThatWaitsIsPendingAlthoughOthersComplete() throws Exception {
+    client.write(0, 1, 7, new byte[512]);
+    device.awaitWaiting(1);
+    overtake();
+    assertThat(io(server.server.statistics()).hasPending()).isTrue();
+    assertThat(io(server.server.statistics()).writes().count()).isZero();
+
+    device.release(1);
+    assertThat(client.simpleReply()).isEqualTo(new SimpleReply(0, 1));
+    server.await(now -> !io(now).hasPending() && io(now).writes().count() == 1);
+  }
+
+  private static IoCounters io(NbdServerStatistics statistics) {
+    return Objects.requireNonNull(statistics.exports().get("disk")).io();
   }
 
   @Test

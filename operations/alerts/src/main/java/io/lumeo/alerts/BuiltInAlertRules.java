@@ -349,7 +349,7 @@ public final class BuiltInAlertRules {
               .above(warning(0.100))
               .hysteresis(0.020)
               .minutes(5, 5)
-              .remedies(inspect("iostat -x 5 3"), DOCTOR);
+              .remedies(RemedyAction.SHOW_IO.of("{host}").readOnly(), DOCTOR);
       case PLAN_UNFINISHED ->
           new RuleBuilder(new Gauge(Metric.UNFINISHED_PLANS), COUNT)
               .above(warning(1))

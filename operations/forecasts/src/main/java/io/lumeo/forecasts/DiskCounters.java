@@ -1,7 +1,8 @@
 package io.lumeo.forecasts;
 
+import io.lumeo.block.stats.IoCounters;
+import io.lumeo.block.stats.OperationCounters;
 import io.lumeo.common.text.UnitFormat;
-import io.lumeo.storage.VolumeIoCounters;
 import java.util.List;
 import java.util.regex.Pattern;
 
@@ -35,19 +36,14 @@ public record DiskCounters(
   /// @param name the kernel's: `dm-3`, `nvme0n1`
   public record DeviceEntry(String device, String name, DiskCounters counters) {}
 
-  /// Converts the counters of a server. It does not measure busy time, so that is an upper bound.
-  public static DiskCounters of(VolumeIoCounters io) {
-    long millis = io.readMillis() + io.writeMillis();
-    return new DiskCounters(
-        io.reads(),
-        io.readBytes() / UnitFormat.SECTOR_BYTES,
-        io.readMillis(),
-        io.writes(),
-        io.writtenBytes() / UnitFormat.SECTOR_BYTES,
-        io.writeMillis(),
-        0,
-        millis,
-        millis);
+  /// Converts these counters. The kernel counts a flush as a write.
+  public IoCounters toIoCounters() {
+    return IoCounters.of(
+        new OperationCounters(
+            reads, readSectors * UnitFormat.SECTOR_BYTES, readMillis * 1000, List.of()),
+        new OperationCounters(
+            writes, writtenSectors * UnitFormat.SECTOR_BYTES, writeMillis * 1000, List.of()),
+        inFlight > 0);
   }
 
   /// Reads one line of `/proc/diskstats`.

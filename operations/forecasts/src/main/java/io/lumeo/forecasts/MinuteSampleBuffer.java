@@ -5,7 +5,8 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Buffers the polls of the current minute, keeping each series' last value. Not thread-safe.
+/// Buffers the polls of the current minute. It keeps the last value of a size, and the mean of an
+/// I/O figure, so that no burst is lost between two minutes. Not thread-safe.
 final class MinuteSampleBuffer {
 
   /// A minute that is over.
@@ -15,6 +16,7 @@ final class MinuteSampleBuffer {
 
   private long minute = Long.MIN_VALUE;
   private Map<SeriesKey, Double> values = new HashMap<>();
+  private final Map<SeriesKey, Integer> counts = new HashMap<>();
 
   /// Adds a poll, and returns the previous minute if the poll starts a new one. A clock set back
   /// also starts one.
@@ -22,8 +24,17 @@ final class MinuteSampleBuffer {
     var now = minuteOf(poll.at());
     var finished = now == minute ? null : finish();
     minute = now;
-    values.putAll(poll.values());
+    poll.values().forEach(this::add);
     return finished;
+  }
+
+  private void add(SeriesKey key, double value) {
+    if (key.measure().isIo()) {
+      int count = counts.merge(key, 1, Integer::sum);
+      values.merge(key, value, (mean, next) -> mean + (next - mean) / count);
+    } else {
+      values.put(key, value);
+    }
   }
 
   /// Ends the current minute, or returns null if it has no values.
@@ -33,6 +44,7 @@ final class MinuteSampleBuffer {
     }
     var finished = new Minute(minute, values);
     values = new HashMap<>();
+    counts.clear();
     return finished;
   }
 

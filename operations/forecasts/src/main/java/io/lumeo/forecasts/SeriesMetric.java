@@ -17,7 +17,12 @@ public enum SeriesMetric {
   READ_LATENCY(Unit.SECONDS),
   WRITE_LATENCY(Unit.SECONDS),
   /// The mean number of requests in flight.
-  QUEUE_DEPTH(Unit.COUNT);
+  QUEUE_DEPTH(Unit.COUNT),
+  FLUSH_LATENCY(Unit.SECONDS),
+  /// How long a request has been hanging. It has values only while one does.
+  STALL_TIME(Unit.SECONDS),
+  /// The mean latency of a pool's slowest disk.
+  DISK_LATENCY(Unit.SECONDS);
 
   /// The unit of a metric.
   public enum Unit {
@@ -36,5 +41,10 @@ public enum SeriesMetric {
 
   public Unit unit() {
     return unit;
+  }
+
+  /// Whether it measures I/O, as opposed to space.
+  boolean isIo() {
+    return unit != Unit.BYTES;
   }
 }

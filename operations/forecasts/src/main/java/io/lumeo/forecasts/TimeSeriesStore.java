@@ -13,15 +13,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jdbi.v3.core.Handle;
 import org.jdbi.v3.core.statement.UnableToExecuteStatementException;
 
 /// Time series of samples in the state file: by the minute for two days, by quarter hour for
 /// thirty, by day for two years, as [SampleResolution] says.
 ///
-/// Polls stay in memory until their minute ends; then each series' last value is written. Minutes
-/// are ordered by time, so a thousand series are one append and one range delete; coarser periods
-/// are ordered by series, as they are read.
+/// Polls stay in memory until their minute ends; then each series gets one value. Minutes are
+/// ordered by time, so a thousand series are one append and one range delete; coarser periods are
+/// ordered by series, as they are read.
 ///
 /// A period with new data is *due* until it is over and rolled up. A roll-up recomputes the whole
 /// period, so it can be repeated, and catches up after downtime or a clock set back.
@@ -109,6 +110,14 @@ public final class TimeSeriesStore {
       WHERE final.series = whole.series AND final.start = whole.newest
       ON CONFLICT (series, start) DO UPDATE
         SET minimum = excluded.minimum, maximum = excluded.maximum, last = excluded.last
+      """;
+
+  private static final String SELECT_ENDED_SERIES =
+      """
+      SELECT id FROM sample_series
+      WHERE measure IN (<measures>)
+        AND NOT EXISTS (SELECT 1 FROM sample_quarter WHERE series = id)
+        AND id NOT IN (SELECT series FROM sample_minute WHERE start >= :quarter)
       """;
 
   /// How far back to search for the newest minute.
@@ -247,7 +256,7 @@ public final class TimeSeriesStore {
         database.write(handle -> {
           rollUpDue(handle, SampleResolution.QUARTER_HOUR, minute, ROLL_UP_QUARTER);
           rollUpDue(handle, SampleResolution.DAY, minute, ROLL_UP_DAY);
-          return deleteExpired(handle);
+          return deleteExpired(handle) + deleteEndedIoSeries(handle, minute);
         });
     if (deleted > 0) {
       ids.clear();
@@ -314,6 +323,26 @@ public final class TimeSeriesStore {
     deletePeriods(handle, "sample_quarter", SampleResolution.QUARTER_HOUR, oldestQuarter);
     deletePeriods(handle, "sample_day", SampleResolution.DAY, oldestDay);
     return handle.execute("DELETE FROM sample_series WHERE last_day < ?", oldestDay);
+  }
+
+  /// Deletes the I/O series that have no quarter hours left and no new minutes. Every deleted
+  /// volume leaves several, which nothing forecasts from.
+  ///
+  /// @return how many series are gone
+  private static int deleteEndedIoSeries(Handle handle, long minute) {
+    var measures = Stream.of(SeriesMetric.values()).filter(SeriesMetric::isIo).map(Enum::name);
+    var ended =
+        handle
+            .createQuery(SELECT_ENDED_SERIES)
+            .bindList("measures", measures.toList())
+            .bind("quarter", SampleResolution.QUARTER_HOUR.startOf(minute))
+            .mapTo(Long.class)
+            .list();
+    for (var id : ended) {
+      handle.execute("DELETE FROM sample_day WHERE series = ?", id);
+      handle.execute("DELETE FROM sample_series WHERE id = ?", id);
+    }
+    return ended.size();
   }
 
   /// The start of the oldest of the newest `count` periods in which something was measured.

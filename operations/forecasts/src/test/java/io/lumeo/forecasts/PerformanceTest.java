@@ -18,19 +18,6 @@ class PerformanceTest {
       "  4526  12 361026 1510  9120 3011 1200456 8800  3 7040 10400  0 0 0 0 20 90\n";
   private static final Instant NOW = Instant.parse("2026-03-02T09:30:00Z"); // a Monday
 
-  private static DiskCounters counters(long factor) {
-    return new DiskCounters(
-        100 * factor,
-        800 * factor,
-        50 * factor,
-        200 * factor,
-        1600 * factor,
-        400 * factor,
-        1,
-        300 * factor,
-        450 * factor);
-  }
-
   @Test
   void theKernelsCountersAreReadOfEveryAge() {
     var expected = new DiskCounters(4526, 361026, 1510, 9120, 1200456, 8800, 3, 7040, 10400);
@@ -53,35 +40,6 @@ class PerformanceTest {
     }
     assertThatThrownBy(() -> DiskCounters.parseDiskstats("8 0 sda 1 2 3 4"))
         .isInstanceOf(IllegalArgumentException.class);
-  }
-
-  @Test
-  void computesRatesBetweenReadings() {
-    var rates = DiskRates.between(counters(1), counters(2), Duration.ofSeconds(10)).orElseThrow();
-    assertThat(rates).isEqualTo(new DiskRates(10, 20, 40_960, 81_920, 0.0005, 0.002, 0.045, 0.03));
-    assertThat(rates.iops()).isEqualTo(30);
-    assertThat(rates.latencySeconds()).isCloseTo(0.0015, within(1e-12));
-    var idle = DiskRates.between(counters(1), counters(1), Duration.ofSeconds(10)).orElseThrow();
-    assertThat(idle.latencySeconds()).isNull();
-    assertThat(idle.readLatencySeconds()).isNull();
-    assertThat(DiskRates.between(counters(1), counters(2), Duration.ZERO)).isEmpty();
-  }
-
-  @Test
-  void handlesCounterWrap() {
-    var top = (1L << 32) - 500;
-    var before = new DiskCounters(10, 10, top, 10, 10, 10, 0, top, top);
-    var after = new DiskCounters(20, 20, 500, 20, 20, 20, 0, 500, 500);
-    var rates = DiskRates.between(before, after, Duration.ofSeconds(10)).orElseThrow();
-    assertThat(rates.readLatencySeconds()).isCloseTo(0.1, within(1e-12));
-    assertThat(rates.queueDepth()).isCloseTo(0.1, within(1e-12));
-  }
-
-  @Test
-  void recreatedDeviceHasNoRates() {
-    assertThat(DiskRates.between(counters(9), counters(1), Duration.ofSeconds(10))).isEmpty();
-    var old = new DiskCounters(1L << 40, 0, 0, 0, 0, 0, 0, 0, 0);
-    assertThat(DiskRates.between(old, counters(1), Duration.ofSeconds(10))).isEmpty();
   }
 
   /// 100 at night, 1,000 on working days from nine to five, each ± 5 %.
@@ -132,8 +90,7 @@ class PerformanceTest {
   private static DiskLoadSample load(
       int minutesAgo, double iops, double queue, @Nullable Double latency) {
     return new DiskLoadSample(
-        NOW.minus(Duration.ofMinutes(minutesAgo)),
-        new DiskRates(iops, 0, 0, 0, latency, null, queue, 1));
+        NOW.minus(Duration.ofMinutes(minutesAgo)), new DiskRates(iops, 0, 0, 0, latency, queue));
   }
 
   private static List<DiskLoadSample> loads(double iops, double queue, @Nullable Double latency) {

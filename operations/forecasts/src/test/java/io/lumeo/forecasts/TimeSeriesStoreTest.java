@@ -50,6 +50,23 @@ class TimeSeriesStoreTest {
     database.close();
   }
 
+  @Test
+  void anIoSeriesHasTheMeanOfAMinuteAndEndsAMonthAfterItsVolume() {
+    var iops = new SeriesKey("host", "deleted", SeriesMetric.READ_IOPS);
+    samples.add(new MetricsPoll(START, Map.of(iops, 900.0)));
+    samples.add(new MetricsPoll(START.plusSeconds(30), Map.of(iops, 100.0)));
+    samples.flush();
+    samples.rollUp(minute(1));
+    assertThat(samples.history(iops, START, minute(1), SampleResolution.MINUTE))
+        .extracting(SampleAggregate::last)
+        .containsExactly(500.0);
+
+    poll(minute(15), day(32), Duration.ofMinutes(15));
+    samples.rollUp(day(32));
+    assertThat(samples.keys("host")).containsExactly(DATA);
+    assertThat(samples.history(DATA, START, day(1), SampleResolution.DAY)).hasSize(1);
+  }
+
   private void poll(Instant at, double value) {
     samples.add(new MetricsPoll(at, Map.of(DATA, value)));
   }

@@ -11,9 +11,10 @@ import io.lumeo.storage.IoExceptionMapper;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.VolumeIoCounters;
 import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.iostat.IoSample;
+import io.lumeo.storage.iostat.IoSource;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanId;
@@ -115,12 +116,14 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
   /// Adds the kernel's counters for attached volumes whose system counts no I/O. Those of a volume
   /// that is its own device are read by the agent, on any host.
   @Override
-  public Map<String, VolumeIoCounters> ioCounters(Inventory seen) throws StorageSystemException {
-    var counters = new HashMap<>(system.ioCounters(seen));
+  public IoSample ioCounters(Inventory seen) throws StorageSystemException {
+    var own = system.ioCounters(seen);
+    var counted = own.sources().stream().map(IoSource::uuid).collect(Collectors.toSet());
+    var sources = new ArrayList<IoSource>();
     var uncounted =
         seen.volumes().stream()
             .map(Volume::uuid)
-            .filter(uuid -> !counters.containsKey(uuid))
+            .filter(uuid -> !counted.contains(uuid))
             .collect(Collectors.toSet());
 
     try {
@@ -128,12 +131,12 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
           attached(it -> uncounted.contains(it.volumeUuid()) && !it.source().isDevice()).values()) {
         KernelIoCounterReader.SYSTEM
             .read(status.device())
-            .ifPresent(io -> counters.put(status.attachment().volumeUuid(), io));
+            .ifPresent(io -> sources.add(IoSource.ofVolume(status.attachment().volumeUuid(), io)));
       }
     } catch (IOException e) {
       throw IoExceptionMapper.map("read the I/O counters of attached volumes", e);
     }
-    return counters;
+    return own.plus(IoSample.of(sources));
   }
 
   private Inventory withAttachments(Inventory inventory) throws StorageSystemException {

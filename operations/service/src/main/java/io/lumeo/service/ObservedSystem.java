@@ -14,6 +14,7 @@ import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.RemedyCommandTarget;
+import io.lumeo.storage.iostat.IoStatReport;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -67,6 +68,11 @@ public interface ObservedSystem {
   }
 
   VolumeNameResolver names(Inventory inventory);
+
+  /// The I/O between the last two polls of the agent in this process, if there is one.
+  default Optional<IoStatReport> polledIoStats() {
+    return Optional.empty();
+  }
 
   /// The system with the configuration that covers it.
   ///

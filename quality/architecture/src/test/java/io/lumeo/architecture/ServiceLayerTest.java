@@ -28,6 +28,7 @@ class ServiceLayerTest {
           "SilenceService.add",
           "SilenceService.end",
           "ForecastService.forecasts",
+          "IoStatService.next",
           "DoctorService.examine",
           "BackupService.repositories",
           "BackupService.addRepository",

@@ -10,6 +10,7 @@ import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
 import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.iostat.IoSample;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanOutcome;
@@ -101,7 +102,7 @@ public abstract class ForwardingStorageSystem implements StorageSystem {
   }
 
   @Override
-  public Map<String, VolumeIoCounters> ioCounters(Inventory seen) throws StorageSystemException {
+  public IoSample ioCounters(Inventory seen) throws StorageSystemException {
     return forward(target -> target.ioCounters(seen));
   }
 

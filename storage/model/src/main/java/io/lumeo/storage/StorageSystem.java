@@ -12,6 +12,7 @@ import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
 import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.iostat.IoSample;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanOutcome;
@@ -106,12 +107,13 @@ public interface StorageSystem {
   /// @throws StorageSystemException if the system cannot be queried
   List<UsageSample> usage() throws StorageSystemException;
 
-  /// The I/O counters of an inventory's volumes that have had clients, by UUID. Empty if the system
-  /// does not count I/O itself.
+  /// Reads the I/O counters that the system keeps for its volumes, pools and disks. The kernel's
+  /// counters of a system whose volumes are block devices are not among them.
   ///
+  /// @param seen a recent inventory; the result may have other volumes too
   /// @throws StorageSystemException if the system cannot be queried
-  default Map<String, VolumeIoCounters> ioCounters(Inventory seen) throws StorageSystemException {
-    return Map.of();
+  default IoSample ioCounters(Inventory seen) throws StorageSystemException {
+    return IoSample.EMPTY;
   }
 
   /// Measures the space that each snapshot of a pool holds exclusively. Read-only; scans all of the

@@ -124,6 +124,10 @@ public final class CliCommandRegistry {
             "Add, list and remove notification channels.",
             () -> new ChannelCommands(session)),
         new SubcommandDefinition(
+            "iostat",
+            "Show the I/O rates and latencies of volumes, disks and jobs.",
+            () -> new IoStatCommand(session)),
+        new SubcommandDefinition(
             "forecast",
             "Predict when pools and volumes will be full.",
             () -> new ForecastCommand(session)),

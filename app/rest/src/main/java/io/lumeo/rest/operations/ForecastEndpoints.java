@@ -20,6 +20,7 @@ import io.lumeo.service.monitoring.ForecastRow;
 import io.lumeo.service.monitoring.ForecastService;
 import io.lumeo.service.server.AgentFacade;
 import io.lumeo.service.server.MonitoringService;
+import io.lumeo.service.server.MonitoringService.SeriesAggregate;
 import io.lumeo.service.server.MonitoringService.TimeSeriesView;
 import io.lumeo.service.server.RegisteredStorageSystem;
 import io.lumeo.service.server.StorageSystemRegistry;
@@ -66,6 +67,7 @@ record ForecastEndpoints(
             .queryParam("from", "string")
             .queryParam("to", "string")
             .queryParam("points", "integer")
+            .queryParam("aggregate", "string")
             .produces(HttpBodyType.one(TimeSeriesView.class)));
   }
 
@@ -235,11 +237,20 @@ record ForecastEndpoints(
         call.enumParam("measure", SeriesMetric.class, "invalid measure '%s': expected one of %s");
 
     var now = managed.now();
+    var aggregate =
+        call.enumParam(
+            "aggregate", SeriesAggregate.class, "invalid aggregate '%s': expected one of %s");
     var to = instant(call, "to").orElse(now);
     var from = instant(call, "from").orElse(to.minus(Duration.ofDays(7)));
     return ApiResponse.ok(
         monitoring.series(
-            system, uuid, measure.orElse(SeriesMetric.DATA_USED), from, to, points(call)));
+            system,
+            uuid,
+            measure.orElse(SeriesMetric.DATA_USED),
+            from,
+            to,
+            points(call),
+            aggregate.orElse(SeriesAggregate.LAST)));
   }
 
   private static String requiredQuery(RequestContext call, String name) throws StorageException {

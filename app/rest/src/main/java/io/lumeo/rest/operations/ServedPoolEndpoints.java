@@ -11,6 +11,7 @@ import io.lumeo.pools.PoolStatusLineView;
 import io.lumeo.rest.EndpointGroup;
 import io.lumeo.rest.Paginator;
 import io.lumeo.service.server.ServedPoolService;
+import io.lumeo.storage.iostat.IoSample;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
@@ -52,6 +53,12 @@ record ServedPoolEndpoints(ServedPoolService served) implements EndpointGroup {
                         Comparator.naturalOrder()))
             .paged()
             .produces(HttpBodyType.many(NbdExportView.class)),
+        ApiRoute.of(
+                "GET",
+                StorageSystemEndpoints.SYSTEM + "/io-counters",
+                "returns the cumulative I/O counters and latency histograms",
+                call -> ApiResponse.ok(served.ioCounters(call.pathParam("system"))))
+            .produces(HttpBodyType.one(IoSample.class)),
         ApiRoute.of("GET", EXPORTS + "/{export}", "returns an export and its clients", this::export)
             .produces(HttpBodyType.one(NbdExportView.class)));
   }

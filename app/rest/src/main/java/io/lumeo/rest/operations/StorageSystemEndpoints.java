@@ -15,6 +15,7 @@ import io.lumeo.service.inventory.InventoryService;
 import io.lumeo.service.inventory.VolumeLister;
 import io.lumeo.service.monitoring.DoctorReportView;
 import io.lumeo.service.monitoring.DoctorService;
+import io.lumeo.service.monitoring.IoStatService;
 import io.lumeo.service.server.RegisteredStorageSystem;
 import io.lumeo.service.server.StorageSystemRegistry;
 import io.lumeo.service.snapshot.SnapshotService;
@@ -23,9 +24,11 @@ import io.lumeo.storage.SpaceUsageExplanation;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.ChangedExtent;
+import io.lumeo.storage.iostat.IoStatReport;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -40,6 +43,7 @@ record StorageSystemEndpoints(StorageSystemRegistry systems) implements Endpoint
 
   private static final String SNAPSHOT = SYSTEM + "/snapshots/{snapshot}";
   private static final String USAGE = "usage";
+  private static final int MAX_INTERVAL_SECONDS = 10;
 
   /// The settable fields of a volume or snapshot.
   private static final String[] VERSION = {"uuid", "name", "sizeBytes", "tags", "quotaBytes"};
@@ -63,6 +67,13 @@ record StorageSystemEndpoints(StorageSystemRegistry systems) implements Endpoint
                 "returns a system",
                 call -> ApiResponse.ok(view(systems.member(call.pathParam("system")))))
             .produces(HttpBodyType.one(StorageSystemView.class)),
+        ApiRoute.of(
+                "GET",
+                SYSTEM + "/iostat",
+                "returns the I/O rates and latencies of pools, volumes, disks and jobs",
+                this::ioStats)
+            .queryParam("interval", "integer")
+            .produces(HttpBodyType.one(IoStatReport.class)),
         ApiRoute.of(
                 "GET", SYSTEM + "/diagnosis", "checks a system for problems now", this::diagnose)
             .requireRole(UserRole.OPERATOR)
@@ -254,5 +265,26 @@ record StorageSystemEndpoints(StorageSystemRegistry systems) implements Endpoint
   /// A name on the system of the path.
   static StorageAddress address(RequestContext call, String name) {
     return new StorageAddress(call.pathParam("system"), name);
+  }
+
+  /// Without an interval, the agent's last poll answers, so that viewers cause no load.
+  private ApiResponse ioStats(RequestContext call) throws StorageSystemException, IOException {
+    var service =
+        new IoStatService(HttpUserInteraction.context(systems, call), call.pathParam("system"));
+    var interval = call.query("interval");
+    var polled = service.lastPolled();
+    return ApiResponse.ok(
+        interval.isEmpty() && polled.isPresent()
+            ? polled.get()
+            : service.next(parseInterval(interval.orElse("1"))));
+  }
+
+  private static Duration parseInterval(String text) throws StorageException {
+    if (!text.matches("[1-9]\\d?") || Integer.parseInt(text) > MAX_INTERVAL_SECONDS) {
+      throw new StorageException.InvalidArgument(
+          "invalid 'interval' value '%s': must be between 1 and %d seconds"
+              .formatted(text, MAX_INTERVAL_SECONDS));
+    }
+    return Duration.ofSeconds(Integer.parseInt(text));
   }
 }

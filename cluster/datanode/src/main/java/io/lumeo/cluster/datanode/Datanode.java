@@ -290,6 +290,11 @@ public final class Datanode implements RpcHandler {
         reporter.failedHeartbeats());
   }
 
+  /// The bytes that the running or the last scrub has read.
+  public long scrubbedBytes() {
+    return scrubber.checkedBytes();
+  }
+
   /// The timings of the named disk.
   public DiskTimes times(String disk) {
     return table.disks().stream()

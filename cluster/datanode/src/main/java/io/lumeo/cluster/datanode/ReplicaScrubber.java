@@ -66,6 +66,10 @@ final class ReplicaScrubber {
     return new ScrubProgress(running, checkedBytes, damagedBlocks, lastFinished);
   }
 
+  long checkedBytes() {
+    return checkedBytes;
+  }
+
   /// Skipped if a scrub has just finished, such as one started by cron at 02:00.
   void startNightly() {
     if (!running && (lastFinished == null || loop.nanos() - finishedNanos > RECENT.toNanos())) {

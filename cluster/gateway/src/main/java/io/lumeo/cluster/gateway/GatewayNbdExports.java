@@ -153,6 +153,11 @@ public final class GatewayNbdExports implements NbdExportProvider {
     }
 
     @Override
+    public Optional<String> uuid() {
+      return Optional.of(device.shared().uuid());
+    }
+
+    @Override
     public IoLimits ioLimits() {
       return device.ioLimits();
     }

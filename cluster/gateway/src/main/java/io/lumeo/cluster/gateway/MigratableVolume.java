@@ -78,6 +78,11 @@ public final class MigratableVolume {
     this.branch = mayStandBy ? location.branch() : null;
   }
 
+  /// The UUID of the volume.
+  String uuid() {
+    return location.lease().volume();
+  }
+
   public String name() {
     return location.name();
   }

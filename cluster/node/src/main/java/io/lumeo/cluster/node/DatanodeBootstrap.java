@@ -1,5 +1,6 @@
 package io.lumeo.cluster.node;
 
+import io.lumeo.block.stats.IoCounters;
 import io.lumeo.cluster.api.DatanodeRoutes;
 import io.lumeo.cluster.datanode.Datanode;
 import io.lumeo.cluster.datanode.Datanode.Counters;
@@ -9,6 +10,7 @@ import io.lumeo.cluster.network.TlsRpcTransport;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.store.CachingExtentStore;
+import io.lumeo.storage.iostat.IoSource;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -124,6 +126,7 @@ final class DatanodeBootstrap implements NodeHealthReporter {
         ticks);
     metrics.gauge("wal_async", "1 if wal_sync_mode is async.", asyncWal ? 1 : 0);
     measureCaches(metrics);
+    metrics.latencies("disk", "disk", disks.ioCounters());
     var total = datanode.counters();
     metrics.gauge("chunk_count", "Extent replicas stored on this datanode.", total.replicas());
     metrics.gauge("damaged_chunks", "Replicas with a checksum mismatch.", total.damagedReplicas());
@@ -142,6 +145,20 @@ final class DatanodeBootstrap implements NodeHealthReporter {
         "io_latency_ms",
         "Mean read, write and flush latency over the last minute.",
         recent.ratio(Counters::requestNanos, Counters::requests) / 1e6);
+  }
+
+  @Override
+  public List<IoSource> ioSources(String cluster, String node) {
+    var sources = new ArrayList<IoSource>();
+    disks
+        .ioCounters()
+        .forEach(
+            (disk, io) -> sources.add(new IoSource(IoSource.Kind.DISK, cluster, disk, node, io)));
+    var repaired = IoCounters.ofBytes(0, datanode.counters().syncedBytes());
+    var scrubbed = IoCounters.ofBytes(datanode.scrubbedBytes(), 0);
+    sources.add(new IoSource(IoSource.Kind.JOB, cluster, "repair", node, repaired));
+    sources.add(new IoSource(IoSource.Kind.JOB, cluster, "scrub", node, scrubbed));
+    return sources;
   }
 
   private void measureCaches(NodeMetricsBuilder metrics) {

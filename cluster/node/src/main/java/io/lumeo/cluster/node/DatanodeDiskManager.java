@@ -1,6 +1,7 @@
 package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.stats.IoCounters;
 import io.lumeo.cluster.api.DatanodeRoutes;
 import io.lumeo.cluster.datanode.Datanode;
 import io.lumeo.cluster.node.NodeConfiguration.DatanodeConfig;
@@ -17,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
@@ -76,6 +78,14 @@ final class DatanodeDiskManager {
   /// Returns the stores of the working disks, by disk name.
   Map<String, RollbackDetectingStore> storesByName() {
     return Collections.unmodifiableMap(storesByName);
+  }
+
+  /// Returns the I/O counters of the working disks, by disk name.
+  Map<String, IoCounters> ioCounters() {
+    var counters = new TreeMap<String, IoCounters>();
+    storesByName.forEach(
+        (name, store) -> store.ioCounters().ifPresent(io -> counters.put(name, io)));
+    return counters;
   }
 
   List<DatanodeStatus.DiskStatus> unopened() {

@@ -1,6 +1,7 @@
 package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.stats.IoCounters;
 import io.lumeo.cluster.api.FileTransferRoutes;
 import io.lumeo.cluster.files.AsyncFileClient;
 import io.lumeo.cluster.files.ClusterFileStore;
@@ -19,6 +20,7 @@ import io.lumeo.common.supervisor.ComponentSupervisor;
 import io.lumeo.common.supervisor.SupervisedComponent;
 import io.lumeo.nbd.server.NbdServer;
 import io.lumeo.s3.S3Server;
+import io.lumeo.storage.iostat.IoSource;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -30,6 +32,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -190,10 +193,27 @@ final class GatewayBootstrap implements NodeHealthReporter {
         "failed_components",
         "Parts of the gateway that have failed or are stuck.",
         components.faults().size());
-    collectIoLimits(metrics);
+    var served = new TreeMap<String, IoCounters>();
+    nbd.statistics()
+        .exports()
+        .forEach((uuid, export) -> {
+          if (export.connections() > 0) {
+            served.put(uuid, export.io());
+          }
+        });
+    metrics.latencies("volume", "uuid", served);
+    collectIoLimits(metrics, served);
   }
 
-  private void collectIoLimits(NodeMetricsBuilder metrics) {
+  @Override
+  public List<IoSource> ioSources(String cluster, String node) {
+    return nbd.statistics().exports().entrySet().stream()
+        .map(it -> new IoSource(IoSource.Kind.VOLUME, it.getKey(), "", node, it.getValue().io()))
+        .toList();
+  }
+
+  private void collectIoLimits(NodeMetricsBuilder metrics, Map<String, IoCounters> served) {
+    var throttled = new TreeMap<String, Double>();
     var iops = new TreeMap<String, Double>();
     var bandwidth = new TreeMap<String, Double>();
     for (var client : nbd.clients()) {
@@ -202,15 +222,12 @@ final class GatewayBootstrap implements NodeHealthReporter {
         iops.put(client.export().name(), (double) limits.maxIops());
         bandwidth.put(client.export().name(), (double) limits.maxBytesPerSecond());
       }
+      var micros =
+          client.export().uuid().map(served::get).map(IoCounters::throttledMicros).orElse(0L);
+      if (micros > 0) {
+        throttled.put(client.export().name(), micros / 1e6);
+      }
     }
-    var throttled = new TreeMap<String, Double>();
-    nbd.statistics()
-        .exports()
-        .forEach((name, export) -> {
-          if (export.throttledNanos() > 0) {
-            throttled.put(name, export.throttledNanos() / 1e9);
-          }
-        });
     metrics.gauges("export_max_iops", "Limit of requests per second; 0 for none.", "export", iops);
     metrics.gauges(
         "export_max_bytes_per_second", "Bandwidth limit; 0 for none.", "export", bandwidth);

@@ -8,6 +8,7 @@ import io.lumeo.common.json.OmitIfNull;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.HttpBodyType;
+import io.lumeo.storage.iostat.IoSample;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -16,8 +17,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// The monitoring routes of every node: `/metrics` and `/api/v1/health`. They are unauthenticated,
-/// so they are read-only and reveal no volume names.
+/// The monitoring routes of every node. `/metrics` and `/api/v1/health` are unauthenticated, so
+/// they are read-only and reveal no volume names.
 final class MonitoringRoutes {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final String PROMETHEUS = "text/plain; version=0.0.4; charset=utf-8";
@@ -60,7 +61,15 @@ final class MonitoringRoutes {
                 "Get this node's health; returns 503 if it is unhealthy.",
                 _ -> onLoop(() -> health(problems())))
             .produces(HttpBodyType.one(NodeHealth.class))
-            .permitAll());
+            .permitAll(),
+        ApiRoute.of(
+                "GET",
+                "/api/v1/stats/io",
+                "Get the I/O counters of this node's volumes, disks and jobs.",
+                _ ->
+                    onLoop(() ->
+                        SnakeCaseJson.response(IoSample.of(report.ioSources(cluster, node.id())))))
+            .produces(HttpBodyType.one(IoSample.class)));
   }
 
   private ApiResponse metrics() {

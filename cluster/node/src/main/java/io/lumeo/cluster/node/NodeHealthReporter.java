@@ -1,5 +1,6 @@
 package io.lumeo.cluster.node;
 
+import io.lumeo.storage.iostat.IoSource;
 import java.util.List;
 
 /// Supplies a node's health and metrics. Called on its event loop.
@@ -14,4 +15,12 @@ interface NodeHealthReporter {
   }
 
   void collectMetrics(NodeMetricsBuilder metrics);
+
+  /// Returns the counters of the node's volumes, disks and jobs.
+  ///
+  /// @param cluster the cluster's UUID
+  /// @param node the node's name
+  default List<IoSource> ioSources(String cluster, String node) {
+    return List.of();
+  }
 }

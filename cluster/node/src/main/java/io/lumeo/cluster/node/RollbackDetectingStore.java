@@ -1,6 +1,7 @@
 package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.stats.IoCounters;
 import io.lumeo.cluster.store.ExtentStore;
 import io.lumeo.cluster.store.JournaledExtentStore;
 import java.io.IOException;
@@ -8,6 +9,7 @@ import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
@@ -59,6 +61,11 @@ final class RollbackDetectingStore implements ExtentStore {
     } finally {
       lock.unlock();
     }
+  }
+
+  /// See [JournaledExtentStore#ioCounters].
+  Optional<IoCounters> ioCounters() {
+    return store.ioCounters();
   }
 
   /// See [JournaledExtentStore#growTo].

@@ -2,6 +2,9 @@ package io.lumeo.cluster.store;
 
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
+import io.lumeo.block.stats.IoCounters;
+import io.lumeo.block.stats.IoRecorder;
+import io.lumeo.block.stats.MeteredDevice;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileStore;
@@ -13,6 +16,7 @@ import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /// The directory of a store, locked against other openers in this process and in others.
@@ -27,6 +31,7 @@ final class ExtentStoreDirectory implements ExtentStoreFileSet {
   private final Path dir;
   private final FileStore fileSystem;
   private final FileDevice lock;
+  private final IoRecorder io = new IoRecorder();
   private final AtomicBoolean measuring = new AtomicBoolean();
   private volatile long recentUsableBytes = Long.MAX_VALUE;
   private final Map<ExtentStoreFileType, ExtentStoreFile> files =
@@ -106,7 +111,8 @@ final class ExtentStoreDirectory implements ExtentStoreFileSet {
 
   /// Also locks each file, in case the lock file is deleted.
   private void adopt(ExtentStoreFileType part, FileDevice device) throws IOException {
-    files.put(part, new ExtentStoreFile(part, path(part).toString(), device));
+    files.put(
+        part, new ExtentStoreFile(part, path(part).toString(), new MeteredDevice(device, io)));
     device.lockExclusively();
   }
 
@@ -132,6 +138,11 @@ final class ExtentStoreDirectory implements ExtentStoreFileSet {
   @Override
   public ExtentStoreFile get(ExtentStoreFileType part) {
     return Objects.requireNonNull(files.get(part));
+  }
+
+  @Override
+  public Optional<IoCounters> ioCounters() {
+    return Optional.of(io.counters());
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.lumeo.cluster.store;
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
+import io.lumeo.block.stats.IoCounters;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.PoolProgressMonitor;
@@ -14,6 +15,7 @@ import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
@@ -83,6 +85,11 @@ public final class JournaledExtentStore implements ExtentStore {
     try (var directory = ExtentStoreDirectory.lock(dir)) {
       return directory.quarantine();
     }
+  }
+
+  /// Returns the I/O of all files of the store, including the log; empty if they are simulated.
+  public Optional<IoCounters> ioCounters() {
+    return files.ioCounters();
   }
 
   @FunctionalInterface

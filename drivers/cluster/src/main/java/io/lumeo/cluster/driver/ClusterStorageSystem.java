@@ -28,6 +28,7 @@ import io.lumeo.storage.content.VolumeRangeChannel;
 import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.NbdCertificateCheck;
 import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.iostat.IoSample;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
@@ -193,6 +194,13 @@ final class ClusterStorageSystem implements StorageSystem {
   @Override
   public List<UsageSample> usage() throws StorageSystemException {
     return List.of(new ClusterInventoryMapper(masters.status()).usage());
+  }
+
+  @Override
+  public IoSample ioCounters(Inventory seen) throws StorageSystemException {
+    var nodes = NodeView.all(masters.status());
+    return masters.withClient(
+        "read the I/O counters", client -> new ClusterIoReader(client.credentials()).read(nodes));
   }
 
   @Override

@@ -6,6 +6,9 @@ import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
+import io.lumeo.block.stats.IoCounters;
+import io.lumeo.block.stats.IoOperation;
+import io.lumeo.block.stats.IoRecorder;
 import io.lumeo.thin.disk.DiskErrorCounts.Operation;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -25,6 +28,7 @@ public final class PoolDisk implements BlockDevice {
 
   private final DiskErrorLog errors;
   private final boolean isData;
+  private final IoRecorder io = new IoRecorder();
 
   /// Each operation holds one in shared mode, so that [#replace] can wait for it. The last is for
   /// flushes: no write may queue behind a replacement that waits for one.
@@ -71,6 +75,12 @@ public final class PoolDisk implements BlockDevice {
     };
   }
 
+  /// Returns the counters since the pool was opened. They omit [#tryRead], which never reaches the
+  /// disk.
+  public IoCounters ioCounters() {
+    return io.counters();
+  }
+
   @Override
   public long sizeBytes() {
     return device.sizeBytes();
@@ -97,13 +107,13 @@ public final class PoolDisk implements BlockDevice {
   @Override
   public void read(long offset, MemorySegment target) throws IOException {
     requireNotLost(offset, target.byteSize());
-    transfer(Operation.READ, offset, target, BlockDevice::read);
+    io.measure(IoOperation.READ, target.byteSize(), () -> transfer(Operation.READ, offset, target, BlockDevice::read));
   }
 
   @Override
   public void readUncached(long offset, MemorySegment target) throws IOException {
     requireNotLost(offset, target.byteSize());
-    transfer(Operation.READ, offset, target, BlockDevice::readUncached);
+    io.measure(IoOperation.READ, target.byteSize(), () -> transfer(Operation.READ, offset, target, BlockDevice::readUncached));
     if (isBad(offset, target.byteSize())) {
       errors.markReadable(offset, offset + target.byteSize());
     }
@@ -117,13 +127,18 @@ public final class PoolDisk implements BlockDevice {
 
   @Override
   public void write(long offset, MemorySegment source) throws IOException {
-    transfer(Operation.WRITE, offset, source, BlockDevice::write);
+    io.measure(IoOperation.WRITE, source.byteSize(), () -> transfer(Operation.WRITE, offset, source, BlockDevice::write));
     onOverwritten(offset, source.byteSize());
   }
 
   @Override
   public void writeThrough(long offset, MemorySegment source) throws IOException {
-    overwrite(offset, source.byteSize(), disk -> disk.writeThrough(offset, source));
+    overwrite(
+        offset,
+        source.byteSize(),
+        disk ->
+            io.measure(
+                IoOperation.WRITE, source.byteSize(), () -> disk.writeThrough(offset, source)));
   }
 
   @Override
@@ -191,7 +206,7 @@ public final class PoolDisk implements BlockDevice {
         0,
         disk -> {
           try {
-            disk.flush();
+            io.measure(IoOperation.FLUSH, 0, disk::flush);
           } catch (StorageException.OutOfSpace e) {
             throw new IOException(e.getMessage(), e);
           }

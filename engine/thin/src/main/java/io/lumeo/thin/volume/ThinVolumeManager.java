@@ -5,6 +5,7 @@ import io.lumeo.block.DataFileDevice;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
+import io.lumeo.block.stats.IoCounters;
 import io.lumeo.thin.PoolClock;
 import io.lumeo.thin.PoolEvent;
 import io.lumeo.thin.PoolMode;
@@ -447,6 +448,11 @@ public final class ThinVolumeManager implements Closeable {
   /// @throws IOException if the file cannot be examined
   public Optional<BlockDevice.HostSpace> dataHostSpace() throws IOException {
     return dataFile.hostSpace();
+  }
+
+  /// Returns the I/O counters of the devices `data` and `metadata`.
+  public Map<String, IoCounters> diskCounters() {
+    return Map.of("data", dataFile.ioCounters(), "metadata", metadataFile.ioCounters());
   }
 
   /// Measures the file system under the metadata file; empty for a block device.

@@ -141,8 +141,8 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
     if (session == null) {
       return;
     }
-    var counters = server.counters(session.exportName());
-    counters.recordOpen();
+    var volumeId = session.volumeId();
+    var counters = server.counters().open(volumeId);
     client = new NbdServer.ConnectedClient(session.export(), address());
     NbdRequestProcessor next;
     try {
@@ -155,11 +155,11 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
               resources,
               counters,
               server::isRestarting,
-              () -> end(session, counters));
+              () -> end(session, volumeId));
     } catch (RuntimeException | Error e) {
       // Most likely out of buffer memory: drop this client and release its export.
       LOG.log(Level.ERROR, "Cannot serve a connection", e);
-      end(session, counters);
+      end(session, volumeId);
       return;
     }
     processor = next;
@@ -237,7 +237,7 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
         : UserDatabase.userName(uid);
   }
 
-  private void end(NbdHandshakeResult session, NbdExportCounters counters) {
+  private void end(NbdHandshakeResult session, String volumeId) {
     closeChannel();
     client = null;
     var served = processor;
@@ -247,7 +247,7 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
     } catch (IOException e) {
       LOG.log(Level.WARNING, "Closing export \"" + session.exportName() + "\" failed", e);
     }
-    counters.recordClose();
+    server.counters().close(volumeId);
     server.onConnectionClosed(this, stalled ? Outcome.STALLED : Outcome.ENDED);
   }
 }

@@ -1,5 +1,7 @@
 package io.lumeo.nbd.server;
 
+import io.lumeo.block.stats.IoOperation;
+import io.lumeo.block.stats.IoRecorder;
 import io.lumeo.nbd.NbdCommandStatistics;
 import io.lumeo.nbd.NbdExportStatistics;
 import io.lumeo.nbd.protocol.NbdCommand;
@@ -13,14 +15,21 @@ final class NbdExportCounters {
   private final LongAdder[] requests = adders();
   private final LongAdder[] errors = adders();
   private final LongAdder[] bytes = adders();
-  private final LongAdder[] deviceNanos = adders();
-  private final LongAdder throttledNanos = new LongAdder();
+  private final IoRecorder io = new IoRecorder();
   private final LongAdder opened = new LongAdder();
   private final LongAdder closed = new LongAdder();
   private final FailureLogThrottle logThrottle = new FailureLogThrottle();
 
   FailureLogThrottle logThrottle() {
     return logThrottle;
+  }
+
+  IoRecorder io() {
+    return io;
+  }
+
+  boolean hasConnections() {
+    return closed.sum() < opened.sum();
   }
 
   void recordOpen() {
@@ -36,13 +45,15 @@ final class NbdExportCounters {
     bytes[command.type()].add(lengthBytes);
   }
 
-  /// Records a device operation that began at `startNanos` and has just ended.
-  void recordDeviceTime(NbdCommand command, long startNanos) {
-    deviceNanos[command.type()].add(Math.max(0, System.nanoTime() - startNanos));
-  }
-
-  void recordThrottled(long nanos) {
-    throttledNanos.add(nanos);
+  /// Records the latency of a read, write or flush whose reply is ready.
+  void recordLatency(NbdCommand command, long lengthBytes, long arrivalNanos) {
+    if (command == NbdCommand.READ) {
+      io.record(IoOperation.READ, lengthBytes, arrivalNanos);
+    } else if (command == NbdCommand.WRITE) {
+      io.record(IoOperation.WRITE, lengthBytes, arrivalNanos);
+    } else if (command == NbdCommand.FLUSH) {
+      io.record(IoOperation.FLUSH, 0, arrivalNanos);
+    }
   }
 
   void recordFailure(NbdCommand command) {
@@ -56,15 +67,13 @@ final class NbdExportCounters {
       if (command != NbdCommand.DISCONNECT) {
         int i = command.type();
         commands.put(
-            command,
-            new NbdCommandStatistics(
-                requests[i].sum(), errors[i].sum(), bytes[i].sum(), deviceNanos[i].sum()));
+            command, new NbdCommandStatistics(requests[i].sum(), errors[i].sum(), bytes[i].sum()));
       }
     }
     long closedBefore = closed.sum();
     long openedBefore = opened.sum();
     return new NbdExportStatistics(
-        (int) (openedBefore - closedBefore), openedBefore, throttledNanos.sum(), commands);
+        (int) (openedBefore - closedBefore), openedBefore, commands, io.counters());
   }
 
   private static LongAdder[] adders() {

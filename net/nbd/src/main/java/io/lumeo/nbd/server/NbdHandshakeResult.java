@@ -12,4 +12,9 @@ record NbdHandshakeResult(
     String exportName,
     NbdExport export,
     boolean structuredReplies,
-    List<NbdMetadataContext.Selection> contexts) {}
+    List<NbdMetadataContext.Selection> contexts) {
+  /// Identifies the volume across renames, if the export can.
+  String volumeId() {
+    return export.uuid().orElse(exportName);
+  }
+}

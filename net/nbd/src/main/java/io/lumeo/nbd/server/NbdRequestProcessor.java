@@ -4,7 +4,6 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.IoLimits;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
-import io.lumeo.nbd.NbdContentId;
 import io.lumeo.nbd.protocol.NbdChannel;
 import io.lumeo.nbd.protocol.NbdCommand;
 import io.lumeo.nbd.protocol.NbdError;
@@ -97,6 +96,9 @@ final class NbdRequestProcessor {
   private volatile boolean draining;
   private volatile boolean dropping;
 
+  /// When the request that the reader serves was received. Used by the reader only.
+  private long arrivalNanos;
+
   /// A device operation that may block. Returns the reply payload, or null for plain success.
   private interface DeviceOperation {
     @Nullable ReplyPayload run() throws IOException;
@@ -130,8 +132,7 @@ final class NbdRequestProcessor {
     this.session = session;
     this.trimZeroes = trimZeroes;
     this.device = device;
-    this.volumeId =
-        session.export().contentId().map(NbdContentId::uuid).orElse(session.exportName());
+    this.volumeId = session.volumeId();
     this.validator = new NbdRequestValidator(session, resources.limits().payloadBytes());
     this.resources = resources;
     this.counters = counters;
@@ -176,6 +177,8 @@ final class NbdRequestProcessor {
       if (!Thread.currentThread().equals(reader)) {
         return; // the connection ends when its reader does
       }
+    } finally {
+      counters.io().clearPending();
     }
     end();
   }
@@ -260,14 +263,18 @@ final class NbdRequestProcessor {
   private boolean serve() throws IOException, InterruptedException {
     reader = Thread.currentThread();
     replies.beginBatch();
+    arrivalNanos = 0;
     while (true) {
       if (requests.available() < NbdRequestLayout.BYTES) {
+        counters.io().clearPending();
+        arrivalNanos = 0;
         replies.endBatch();
         if (!requests.fillHeader(NbdRequestLayout.BYTES)) {
           return true;
         }
         replies.beginBatch();
       }
+      noteArrival();
       var segment = requests.segment();
       int at = requests.position();
       int magic = NbdRequestLayout.magic(segment, at);
@@ -287,6 +294,15 @@ final class NbdRequestProcessor {
       if (!serve(command, flags, cookie, offset, lengthBytes)) {
         return false;
       }
+    }
+  }
+
+  /// Marks the reader as busy once for all requests of a socket read, which keeps it off the path
+  /// of cached reads.
+  private void noteArrival() {
+    if (arrivalNanos != requests.receivedNanos()) {
+      arrivalNanos = requests.receivedNanos();
+      counters.io().markPending(arrivalNanos);
     }
   }
 
@@ -355,7 +371,7 @@ final class NbdRequestProcessor {
         .await(
             delayNanos,
             () -> draining || replies.isBroken() || !limits.equals(session.export().ioLimits()),
-            counters::recordThrottled);
+            counters.io()::recordThrottled);
     if (replies.isBroken()) {
       // Its queued writes must not trickle in after those of its successor.
       throw new EOFException("the client disconnected while its requests were throttled");
@@ -397,6 +413,7 @@ final class NbdRequestProcessor {
     try {
       if (replies.tryRead(device, cookie, offset, lengthBytes)) {
         counters.recordSuccess(NbdCommand.READ, lengthBytes);
+        counters.recordLatency(NbdCommand.READ, lengthBytes, arrivalNanos);
         return true;
       }
     } catch (IOException | RuntimeException | Error e) {
@@ -420,6 +437,7 @@ final class NbdRequestProcessor {
     try {
       replies.streamRead(device, cookie, offset, lengthBytes);
       counters.recordSuccess(NbdCommand.READ, lengthBytes);
+      counters.recordLatency(NbdCommand.READ, lengthBytes, arrivalNanos);
     } catch (IOException | RuntimeException | Error e) {
       fail(NbdCommand.READ, cookie, e);
     }
@@ -453,6 +471,7 @@ final class NbdRequestProcessor {
       return readDense(cookie, offset, lengthBytes);
     }
     var used = requests.buffer();
+    long arrived = arrivalNanos; // a handoff gives the field to another thread
     long since = beginSlow();
     var map = SparseReadMap.of(device, offset, lengthBytes);
     boolean stillReader = endSlow(since);
@@ -473,7 +492,7 @@ final class NbdRequestProcessor {
       return true;
     }
     try {
-      perform(NbdCommand.READ, cookie, lengthBytes, operation);
+      perform(NbdCommand.READ, cookie, lengthBytes, arrived, operation);
     } finally {
       retire(used);
       inFlight.release(heldBytes);
@@ -579,7 +598,7 @@ final class NbdRequestProcessor {
       requests.consume(piece);
       at += piece;
     }
-    perform(NbdCommand.WRITE, cookie, lengthBytes, () -> flushIfFua(flags));
+    perform(NbdCommand.WRITE, cookie, lengthBytes, arrivalNanos, () -> flushIfFua(flags));
   }
 
   /// Allocates a payload buffer that is already accounted for. Releases the accounting on failure.
@@ -744,6 +763,7 @@ final class NbdRequestProcessor {
       replies.beginBatch();
     }
     var used = requests.buffer();
+    long arrived = arrivalNanos; // a handoff gives the field to another thread
     long since = beginSlow();
     ReplyPayload payload = null;
     Throwable failure = null;
@@ -752,7 +772,7 @@ final class NbdRequestProcessor {
     } catch (IOException | RuntimeException | Error e) {
       failure = e;
     }
-    counters.recordDeviceTime(command, since);
+    counters.recordLatency(command, failure == null ? lengthBytes : 0, arrived);
     boolean stillReader = endSlow(since);
     try {
       if (failure == null) {
@@ -820,11 +840,14 @@ final class NbdRequestProcessor {
       long lengthBytes,
       Runnable cleanup,
       DeviceOperation operation) {
+    long arrived = arrivalNanos;
     Runnable work =
         () -> {
           try {
-            perform(command, cookie, lengthBytes, operation);
+            counters.io().markPending(arrived);
+            perform(command, cookie, lengthBytes, arrived, operation);
           } finally {
+            counters.io().clearPending();
             cleanup.run();
           }
         };
@@ -833,22 +856,22 @@ final class NbdRequestProcessor {
     } catch (OutOfMemoryError | RejectedExecutionException _) {
       replies.endBatch();
       work.run();
+      counters.io().markPending(arrived);
       replies.beginBatch();
     }
   }
 
   private void perform(
-      NbdCommand command, long cookie, long lengthBytes, DeviceOperation operation) {
-    long start = System.nanoTime();
+      NbdCommand command, long cookie, long lengthBytes, long arrived, DeviceOperation operation) {
     ReplyPayload payload;
     try {
       payload = operation.run();
     } catch (IOException | RuntimeException | Error e) {
+      counters.recordLatency(command, 0, arrived);
       fail(command, cookie, e);
       return;
-    } finally {
-      counters.recordDeviceTime(command, start);
     }
+    counters.recordLatency(command, lengthBytes, arrived);
     reply(command, cookie, lengthBytes, payload);
   }
 

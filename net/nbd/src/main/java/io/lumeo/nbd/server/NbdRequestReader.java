@@ -21,6 +21,7 @@ final class NbdRequestReader {
   private NativeBuffer buffer;
   private int position;
   private int limit;
+  private long receivedNanos;
 
   NbdRequestReader(NbdChannel channel, NativeBufferPool pool, int bufferBytes) {
     this.channel = channel;
@@ -47,6 +48,11 @@ final class NbdRequestReader {
 
   int available() {
     return limit - position;
+  }
+
+  /// When the socket was last read. No buffered request has arrived later.
+  long receivedNanos() {
+    return receivedNanos;
   }
 
   /// Advances past buffered bytes.
@@ -127,14 +133,16 @@ final class NbdRequestReader {
   }
 
   private int receive(NativeBuffer into, int from, int to, boolean midRequest) throws IOException {
-    if (!midRequest) {
-      return channel.read(into.bytes(from, to));
+    if (midRequest) {
+      stallTimer.begin();
     }
-    stallTimer.begin();
     try {
       return channel.read(into.bytes(from, to));
     } finally {
-      stallTimer.end();
+      receivedNanos = System.nanoTime();
+      if (midRequest) {
+        stallTimer.end();
+      }
     }
   }
 

@@ -4,7 +4,6 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.linux.PeerProcess.PeerCredentials;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportProvider;
-import io.lumeo.nbd.NbdExportStatistics;
 import io.lumeo.nbd.NbdLimits;
 import io.lumeo.nbd.NbdServerStatistics;
 import io.lumeo.nbd.SocketAddressFormatter;
@@ -21,10 +20,8 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.LongAdder;
@@ -53,7 +50,7 @@ public final class NbdServer implements Closeable {
   private final NbdServerContext resources;
   private final @Nullable HolderRegistry holders;
   private final List<NbdListener> listeners = new CopyOnWriteArrayList<>();
-  private final Map<String, NbdExportCounters> counters = new ConcurrentHashMap<>();
+  private final NbdExportCounterTable counters = new NbdExportCounterTable();
   private final Set<NbdConnection> connections = ConcurrentHashMap.newKeySet();
   private final LongAdder accepted = new LongAdder();
   private final LongAdder refused = new LongAdder();
@@ -242,8 +239,6 @@ public final class NbdServer implements Closeable {
 
   /// Returns the counters since the start.
   public NbdServerStatistics statistics() {
-    var byName = new TreeMap<String, NbdExportStatistics>();
-    counters.forEach((name, counts) -> byName.put(name, counts.statistics()));
     return new NbdServerStatistics(
         connections.size(),
         accepted.sum(),
@@ -253,17 +248,12 @@ public final class NbdServer implements Closeable {
         stalled.sum(),
         resources.budget().usedBytes(),
         resources.pool().heldBytes(),
-        byName);
+        counters.statistics());
   }
 
   /// Closes the connections that their grants no longer permit now, instead of within a second.
   public void enforceGrants() {
     grantEnforcer.enforce();
-  }
-
-  /// Drops the counters of a removed export, whose name may be reused.
-  public void removeStatistics(String exportName) {
-    counters.remove(exportName);
   }
 
   /// Returns the clients that have an export open, sorted by address. Clients in the handshake are
@@ -341,8 +331,8 @@ public final class NbdServer implements Closeable {
     return exports;
   }
 
-  NbdExportCounters counters(String exportName) {
-    return counters.computeIfAbsent(exportName, _ -> new NbdExportCounters());
+  NbdExportCounterTable counters() {
+    return counters;
   }
 
   private static void requireTlsIfRemote(SocketAddress address, @Nullable Supplier<SSLContext> tls)

@@ -13,6 +13,7 @@ import io.lumeo.nbd.protocol.NbdCommand;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -106,7 +107,7 @@ class IoThrottleTest {
       client.discard(0, NbdServerFixture.SIZE);
       client.writeZeroes(0, NbdServerFixture.SIZE, WriteZeroesMode.MAY_PUNCH);
     }
-    assertThat(throttledNanos(fixture.server.statistics())).isZero();
+    assertThat(throttledMicros(fixture.server.statistics())).isZero();
   }
 
   @Test
@@ -121,7 +122,7 @@ class IoThrottleTest {
   }
 
   private void awaitThrottled() {
-    fixture.await(now -> now.exports().containsKey("disk") && throttledNanos(now) > 0);
+    fixture.await(now -> now.exports().containsKey("disk") && throttledMicros(now) > 0);
   }
 
   private long writes() {
@@ -135,8 +136,8 @@ class IoThrottleTest {
         .requests();
   }
 
-  private static long throttledNanos(NbdServerStatistics statistics) {
-    return statistics.exports().get("disk").throttledNanos();
+  private static long throttledMicros(NbdServerStatistics statistics) {
+    return Objects.requireNonNull(statistics.exports().get("disk").io().throttledMicros());
   }
 
   private void awaitWaiters(int count) {

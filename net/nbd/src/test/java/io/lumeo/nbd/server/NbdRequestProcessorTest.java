@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.ReadOnlyDevice;
+import io.lumeo.block.stats.OperationCounters;
 import io.lumeo.nbd.ForwardingDevice;
 import io.lumeo.nbd.NbdCommandStatistics;
 import io.lumeo.nbd.NbdLimits;
@@ -477,8 +478,11 @@ class NbdRequestProcessorTest {
               NbdCommandStatistics::bytes)
           .containsExactly(1L, 0L, 512L);
       assertThat(disk.commands()).doesNotContainKey(NbdCommand.DISCONNECT);
-      server.server.removeStatistics("disk");
-      assertThat(server.server.statistics().exports()).isEmpty();
+      assertThat(disk.io().reads().bytes())
+          .isEqualTo(requireNonNull(disk.commands().get(NbdCommand.READ)).bytes());
+      assertThat(disk.io().writes())
+          .extracting(OperationCounters::count, OperationCounters::bytes)
+          .containsExactly(1L, 1000L);
     }
   }
 

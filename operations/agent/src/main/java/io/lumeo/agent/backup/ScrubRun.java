@@ -15,6 +15,7 @@ import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.iostat.JobIoMeter;
 import io.lumeo.storage.plan.PlanOutcome;
 import java.io.IOException;
 import java.time.InstantSource;
@@ -73,16 +74,24 @@ public record ScrubRun(
               host.system(), pool, ScrubMode.CHECK, planner, RateLimiter.of(readLimit), progress),
           repositories);
     }
-    var scrubber =
-        new PoolScrubber(
-            host.system(), pool, mode, audit.applier(), RateLimiter.of(readLimit), progress);
-
     return audit.recorded(
         "pool.scrub",
         host,
         pool.uuid(),
         pool.name(),
-        () -> run(scrubber, repositories),
+        () -> {
+          try (var io = JobIoMeter.start(pool.uuid(), "scrub", pool.name())) {
+            return run(
+                new PoolScrubber(
+                    io.meter(host.system()),
+                    pool,
+                    mode,
+                    audit.applier(),
+                    RateLimiter.of(readLimit),
+                    progress),
+                repositories);
+          }
+        },
         report ->
             "%s: %s%s"
                 .formatted(

@@ -32,6 +32,7 @@ import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.reports.ReportData;
+import io.lumeo.storage.iostat.IoStatReport;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -270,6 +271,11 @@ public final class AgentMonitoring implements MonitoringListener {
   /// The latest poll result of each host, by name.
   public List<PollResult> lastPolls() {
     return monitors.status().stream().map(HostStatus::lastPoll).toList();
+  }
+
+  /// The I/O of a host between its last two polls; empty unless both succeeded.
+  public Optional<IoStatReport> ioStats(String host) {
+    return monitors.ioStats(host);
   }
 
   /// The firing, pending and recent alerts with their details, firing ones first.

@@ -12,8 +12,8 @@ import java.util.Map;
 @FunctionalInterface
 public interface DiskCounterSource {
 
-  /// The counters of the volumes and pools that are active, by uuid; of a system without block
-  /// devices of the kernel, none.
+  /// The counters of the volumes and pools that are active, by uuid, and of the other devices by
+  /// path; of a system without block devices of the kernel, none.
   ///
   /// @param inventoryAt when what is known of the host was read: a later one may mean other devices
   /// @throws StorageSystemException if the host does not say

@@ -60,10 +60,8 @@ final class DiskStatsReader implements DiskCounterSource {
     }
     var counters = new HashMap<String, DiskCounters>();
     for (var line : lines) {
-      var volume = devices.volumes().get(line.device());
-      if (volume != null) {
-        counters.put(volume, line.counters());
-      }
+      counters.put(
+          devices.volumes().getOrDefault(line.device(), "/dev/" + line.name()), line.counters());
     }
     return counters;
   }

@@ -3,7 +3,6 @@ package io.lumeo.agent.monitoring;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.forecast.CapacityUsage;
 import io.lumeo.forecasts.CapacityKind;
-import io.lumeo.forecasts.DiskCounters;
 import io.lumeo.forecasts.DiskLoadSample;
 import io.lumeo.forecasts.DiskRates;
 import io.lumeo.forecasts.MetricsPoll;
@@ -14,6 +13,11 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.iostat.IoSample;
+import io.lumeo.storage.iostat.IoSource;
+import io.lumeo.storage.iostat.IoStatCalculator;
+import io.lumeo.storage.iostat.IoStatReport;
+import io.lumeo.storage.iostat.IoStatRow;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -35,22 +39,32 @@ final class HostMonitor {
   /// A file system's fill rate comes from three samples, which must span more than a short copy.
   private static final Duration FILE_SYSTEM_SPACING = Duration.ofMinutes(1);
 
-  private final DiskCounterSource disks;
+  /// Counters that a system refreshes only periodically are expensive to read, and uneven over
+  /// short intervals.
+  private static final Duration PERIODIC_COUNTER_SPACING = Duration.ofSeconds(30);
+
+  private final IoSampler sampler;
   private final Map<SeriesKey, Deque<TimeSeriesSample>> used = new HashMap<>();
   private final Map<String, Deque<DiskLoadSample>> loads = new HashMap<>();
-  private Map<String, DiskCounters> counters = Map.of();
+  private @Nullable IoSample counters;
+  private volatile @Nullable IoStatReport ioStats;
   private Instant countedAt = Instant.EPOCH;
   private List<CapacityUsage> capacities = List.of();
   private @Nullable Inventory inventory;
   private volatile @Nullable HostStatus status;
 
   HostMonitor(DiskCounterSource disks) {
-    this.disks = disks;
+    this.sampler = new IoSampler(disks);
   }
 
   /// The current status; null before the first poll.
   @Nullable HostStatus status() {
     return status;
+  }
+
+  /// The I/O between the last two polls; null unless both succeeded.
+  @Nullable IoStatReport ioStats() {
+    return ioStats;
   }
 
   /// Takes a poll result and returns its measurements.
@@ -59,6 +73,7 @@ final class HostMonitor {
       case PollResult.Success seen -> onPoll(seen);
       case PollResult.Failure missed -> {
         inventory = missed.last() == null ? inventory : missed.last();
+        ioStats = null;
         publish(missed, "");
         yield new MetricsPoll(missed.at(), Map.of());
       }
@@ -78,7 +93,8 @@ final class HostMonitor {
       // The rest of the poll is still valid; the problem goes into the report.
       problem = String.valueOf(e.getMessage());
       loads.clear();
-      counters = Map.of();
+      counters = null;
+      ioStats = null;
     }
     publish(seen, problem);
     return new MetricsPoll(seen.at(), values);
@@ -123,16 +139,6 @@ final class HostMonitor {
         put(size, (double) usage.sizeBytes());
       }
     }
-
-    void put(DiskRates rates) {
-      put(SeriesMetric.READ_RATE, rates.readBytesPerSecond());
-      put(SeriesMetric.WRITE_RATE, rates.writeBytesPerSecond());
-      put(SeriesMetric.READ_IOPS, rates.readIops());
-      put(SeriesMetric.WRITE_IOPS, rates.writeIops());
-      put(SeriesMetric.QUEUE_DEPTH, rates.queueDepth());
-      put(SeriesMetric.READ_LATENCY, rates.readLatencySeconds());
-      put(SeriesMetric.WRITE_LATENCY, rates.writeLatencySeconds());
-    }
   }
 
   /// File system usage comes only with the inventory, so it is recorded once, at the inventory's
@@ -160,39 +166,36 @@ final class HostMonitor {
   }
 
   private Map<SeriesKey, Double> rates(PollResult.Success seen) throws StorageSystemException {
-    var now = readCounters(seen);
+    var earlier = counters;
     var elapsed = Duration.between(countedAt, seen.at());
-    var system = seen.inventory().system();
-    var values = new HashMap<SeriesKey, Double>();
-    now.forEach((uuid, later) -> {
-      var earlier = counters.get(uuid);
-      if (earlier != null) {
-        DiskRates.between(earlier, later, elapsed)
-            .ifPresent(rates -> {
-              loads
-                  .computeIfAbsent(uuid, any -> new ArrayDeque<>())
-                  .add(new DiskLoadSample(seen.at(), rates));
-              new Series(values, system, uuid).put(rates);
-            });
-      }
-    });
-    counters = Map.copyOf(now);
+    if (earlier != null
+        && earlier.refreshSeconds() > 0
+        && elapsed.abs().compareTo(PERIODIC_COUNTER_SPACING) < 0) {
+      return Map.of();
+    }
+    var later = sampler.read(seen.host(), seen.inventory());
+    counters = later;
     countedAt = seen.at();
-    loads.keySet().retainAll(now.keySet());
-
-    loads.values().forEach(each -> each.removeIf(load -> isForgotten(load.at(), seen.at())));
-    return values;
+    if (earlier == null) {
+      return Map.of();
+    }
+    var report = IoStatCalculator.between(earlier, later, elapsed, seen.inventory(), seen.at());
+    ioStats = report;
+    rememberLoads(report);
+    return IoSeries.values(report, seen.inventory());
   }
 
-  /// The kernel's counters, and those of a system that serves its volumes itself, by uuid.
-  private Map<String, DiskCounters> readCounters(PollResult.Success seen)
-      throws StorageSystemException {
-    var all = new HashMap<>(disks.read(seen.host(), seen.inventory().takenAt()));
-    seen.host()
-        .system()
-        .ioCounters(seen.inventory())
-        .forEach((uuid, io) -> all.put(uuid, DiskCounters.of(io)));
-    return all;
+  private void rememberLoads(IoStatReport report) {
+    var volumes = report.rows().stream().filter(row -> row.kind() == IoSource.Kind.VOLUME).toList();
+    for (var row : volumes) {
+      DiskRates.of(row)
+          .ifPresent(rates ->
+              loads
+                  .computeIfAbsent(row.uuid(), _ -> new ArrayDeque<>())
+                  .add(new DiskLoadSample(report.endedAt(), rates)));
+    }
+    loads.keySet().retainAll(volumes.stream().map(IoStatRow::uuid).collect(Collectors.toSet()));
+    loads.values().forEach(each -> each.removeIf(load -> isForgotten(load.at(), report.endedAt())));
   }
 
   private void publish(PollResult result, String problem) {

@@ -7,6 +7,7 @@ import io.lumeo.agent.PollResult;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.forecasts.TimeSeriesStore;
+import io.lumeo.storage.iostat.IoStatReport;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -57,5 +58,9 @@ public final class HostMonitorRegistry implements PollListener {
   public Optional<HostStatus> status(String host) {
     var monitor = hosts.get(host);
     return monitor == null ? Optional.empty() : Optional.ofNullable(monitor.status());
+  }
+
+  Optional<IoStatReport> ioStats(String host) {
+    return Optional.ofNullable(hosts.get(host)).map(HostMonitor::ioStats);
   }
 }

@@ -19,6 +19,7 @@ import io.lumeo.filesystem.FstabFile;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.iostat.JobIoMeter;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -56,7 +57,7 @@ public record BackupRun(SnapshotCopyRun audit, Optional<Configuration> configura
         "%s to %s".formatted(name, repository.name()),
         () -> {
           SnapshotCopyRun.checkReadable(host);
-          var uploader = new SnapshotUploader(host.system(), inventory, snapshot, repository);
+
           var manifest =
               new RecoveryManifestBuilder(host, configuration, FstabFile.SYSTEM)
                   .build(
@@ -64,7 +65,13 @@ public record BackupRun(SnapshotCopyRun audit, Optional<Configuration> configura
                       SnapshotCopier.originOf(snapshot),
                       session.address(),
                       session.catalog().read());
-          return upload(uploader, inventory, snapshot, session, manifest, options, progress);
+          try (var io =
+              JobIoMeter.start(
+                  snapshot.pool(), "backup", "%s to %s".formatted(name, repository.name()))) {
+            var uploader =
+                new SnapshotUploader(io.meter(host.system()), inventory, snapshot, repository);
+            return upload(uploader, inventory, snapshot, session, manifest, options, progress);
+          }
         },
         done -> "%s %s".formatted(name, summarize(repository, done)));
   }

@@ -20,6 +20,7 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.iostat.JobIoMeter;
 import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
 import java.util.List;
@@ -39,9 +40,14 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
 
   /// A requested copy.
   ///
+  /// @param fromPool the UUID of the pool that has the snapshot
   /// @param name of the snapshot, for people: `vg0/home-monday`
   public record Job(
-      ManagedHost from, String name, SnapshotCopyTarget to, SnapshotCopyRequest request) {
+      ManagedHost from,
+      String fromPool,
+      String name,
+      SnapshotCopyTarget to,
+      SnapshotCopyRequest request) {
 
     /// Creates a job that copies a snapshot.
     ///
@@ -70,6 +76,7 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
       all.add(VolumeTags.copiedFrom(from.name(), volumeOf(inventory, snapshot)));
       return new Job(
           from,
+          snapshot.pool(),
           name,
           to,
           new SnapshotCopyRequest(snapshot.uuid(), to.pool().uuid(), called, all, holder));
@@ -168,7 +175,14 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
         job.title(),
         () -> {
           checkReadable(job);
-          return copier(job).copy(job.request(), progress);
+          try (var source = JobIoMeter.start(job.fromPool(), "copy", job.title());
+              var target = JobIoMeter.start(job.to().pool().uuid(), "copy", job.title())) {
+            return new SnapshotCopier(
+                    source.meter(job.from().system()),
+                    target.meter(job.to().host().system()),
+                    applier())
+                .copy(job.request(), progress);
+          }
         },
         copied -> "%s %s".formatted(job.name(), summarize(job, copied)));
   }

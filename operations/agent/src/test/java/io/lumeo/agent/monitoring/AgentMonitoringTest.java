@@ -376,6 +376,19 @@ class AgentMonitoringTest {
     }
   }
 
+  @Test
+  void hangingVolumeAlerts() throws IOException, InterruptedException {
+    try (var harness = harness(NOTIFY_TEAM)) {
+      harness.hosts.add(HostFixture.host("db1").with(HostFixture.thin("pg")));
+      harness.counters.put("pg-uuid", new DiskCounters(5, 5, 5, 5, 5, 5, 1, 5, 5));
+      harness.polls(40);
+      assertThat(harness.notifications())
+          .singleElement()
+          .asString()
+          .contains("Operations on volume vg0/pg on db1 take");
+    }
+  }
+
   /// Returns counters for 100 reads per poll with the given latency.
   private static DiskCounters counted(long poll, long millis) {
     return new DiskCounters(

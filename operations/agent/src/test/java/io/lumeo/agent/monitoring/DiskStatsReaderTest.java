@@ -38,8 +38,9 @@ class DiskStatsReaderTest {
   @Test
   void countersBelongToVolumeNotUnderlyingDevices() throws StorageSystemException {
     var read = disks.read(HostFixture.host("db1").setup(host, LvmHosts.DEVICES), NOW);
-    assertThat(read).containsOnlyKeys("uVnq3k-Ahf2-XdcM-0CZY-XiyQ-PbLn-hUNuWZ");
-    assertThat(read.values().iterator().next().reads()).isEqualTo(10);
+    assertThat(read)
+        .containsOnlyKeys("uVnq3k-Ahf2-XdcM-0CZY-XiyQ-PbLn-hUNuWZ", "/dev/sda", "/dev/dm-1");
+    assertThat(read.get("uVnq3k-Ahf2-XdcM-0CZY-XiyQ-PbLn-hUNuWZ").reads()).isEqualTo(10);
   }
 
   @Test

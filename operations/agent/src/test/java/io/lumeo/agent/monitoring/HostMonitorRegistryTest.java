@@ -108,7 +108,7 @@ class HostMonitorRegistryTest {
     assertThat(last("data-uuid", SeriesMetric.WRITE_IOPS)).isEqualTo(0);
     assertThat(last("data-uuid", SeriesMetric.READ_RATE)).isEqualTo(1200 * 512 / 15.0);
     assertThat(last("data-uuid", SeriesMetric.READ_LATENCY)).isEqualTo(0.002);
-    assertThat(last("data-uuid", SeriesMetric.QUEUE_DEPTH)).isEqualTo(0.8 / 15);
+    assertThat(last("data-uuid", SeriesMetric.QUEUE_DEPTH)).isEqualTo(0.3 / 15);
     assertThat(samples.keys("db1"))
         .as("nothing was written, so that nobody waited")
         .noneMatch(key -> key.measure() == SeriesMetric.WRITE_LATENCY);

@@ -69,7 +69,7 @@ class MonitoringJobsTest {
             new DiskCounters(
                 18_000L * look,
                 120L * look,
-                1,
+                480_000L * look,
                 6_000L * look,
                 480L * look,
                 0,

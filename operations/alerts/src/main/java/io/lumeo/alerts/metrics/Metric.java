@@ -94,7 +94,8 @@ public enum Metric {
   VOLUME_WRITE_BYTES_PER_SECOND("host vg pool lv", "Write bandwidth of the volume."),
   VOLUME_IOPS_DROP_RATIO(
       "host vg pool lv", "Drop in IOPS of a busy volume relative to its baseline, 0 to 1."),
-  VOLUME_LATENCY_SECONDS("host vg pool lv", "Mean time of an operation on the volume."),
+  VOLUME_LATENCY_SECONDS(
+      "host vg pool lv", "Mean latency of the volume, or the wait of a request that hangs."),
   POLICY_LAST_SUCCESS_TIMESTAMP_SECONDS(
       "host policy", "Time of the policy's last fully successful run."),
   POLICY_OVERDUE(

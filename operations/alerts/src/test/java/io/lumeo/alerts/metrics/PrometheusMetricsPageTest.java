@@ -48,11 +48,13 @@ class PrometheusMetricsPageTest {
         them makes nobody look at storage, and `lumeo_scrape_age_seconds` says how old they are. Alert rules for them are
         in [prometheus/lumeo.rules.yaml](../prometheus/lumeo.rules.yaml), dashboards in `grafana`.
 
-        IOPS and bandwidth below are of LVM volumes. For volumes that Lumeo serves over NBD, `/metrics` of the server has the counters
+        The agent's [I/O figures](../how-to/slow.md) below are those of the last poll. For volumes that Lumeo serves over NBD, `/metrics` of the server has the counters
         `lumeo_export_reads_total`, `lumeo_export_writes_total`, `lumeo_export_read_bytes_total` and
         `lumeo_export_written_bytes_total`, by `pool` and `export`, once an export is used. Take their `rate()`. A volume with
         [I/O limits](../how-to/volumes.md#io-limits) has `lumeo_export_max_iops` and `lumeo_export_max_bytes_per_second`; `lumeo_export_throttled_seconds_total`
-        grows while its clients wait.
+        grows while its clients wait. The histograms `lumeo_export_request_duration_seconds` and `lumeo_disk_request_duration_seconds` have the label
+        `op`: `read`, `write` or `flush`. A request that hangs is in neither yet, but in `lumeo_export_oldest_request_seconds` and
+        `lumeo_disk_oldest_request_seconds`.
 
         | metric | type | labels | meaning |
         | --- | --- | --- | --- |

@@ -21,6 +21,7 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.NotFound;
 import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.iostat.JobIoMeter;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeAccessSettings;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -241,7 +242,8 @@ record VolumeRestore(
       Consumer<SnapshotDownloader> setUp)
       throws StorageSystemException, IOException {
     var title = "%s (%s) from %s".formatted(backup.name(), backup.shortId(), repository.name());
-    try (var progress = context.progress(ProgressActivity.TRANSFER)) {
+    try (var progress = context.progress(ProgressActivity.TRANSFER);
+        var io = JobIoMeter.start(there.pool().uuid(), "restore", title)) {
       return run.recorded(
           "backup.restore",
           there.host(),
@@ -254,7 +256,11 @@ record VolumeRestore(
                     : BackupImage.open(repository, backup, progress);
             var downloader =
                 new SnapshotDownloader(
-                    image, there.host().system(), there.inventory(), there.pool(), progress);
+                    image,
+                    io.meter(there.host().system()),
+                    there.inventory(),
+                    there.pool(),
+                    progress);
             setUp.accept(downloader);
             var name =
                 there.copyName(

@@ -5,7 +5,6 @@ import static io.lumeo.service.client.PoolServerClient.encode;
 
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.pools.NbdExportView;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.service.client.RemoteDriverMessages.DriverDetails;
 import io.lumeo.service.client.RemoteDriverMessages.UnfinishedPlans;
@@ -19,7 +18,6 @@ import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.VolumeIoCounters;
 import io.lumeo.storage.content.BlockDeviceRangeChannel;
 import io.lumeo.storage.content.ChangedExtent;
 import io.lumeo.storage.content.CloneBasedInspector;
@@ -30,6 +28,7 @@ import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
+import io.lumeo.storage.iostat.IoSample;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.ChangeAuditContext;
 import io.lumeo.storage.plan.Plan;
@@ -127,8 +126,12 @@ record RemotePoolStorageSystem(
   }
 
   @Override
-  public Map<String, VolumeIoCounters> ioCounters(Inventory seen) throws StorageSystemException {
-    return NbdExportView.ioCounters(seen, server.exports());
+  public IoSample ioCounters(Inventory seen) throws StorageSystemException {
+    try {
+      return server.get(SYSTEM + "/io-counters", IoSample.class);
+    } catch (StorageSystemException.NotFound _) {
+      return IoSample.missing("the pool's server is too old to report its I/O; restart it");
+    }
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.lumeo.copies.objects.RateLimiter;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.config.PoolConfigFiles;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.iostat.JobIoMeter;
 import io.lumeo.storage.plan.StateFingerprint;
 import io.lumeo.thin.disk.MirrorTarget;
 import io.lumeo.thin.disk.MirrorTarget.Deadline;
@@ -49,6 +50,7 @@ public final class PoolDirectoryMove implements Closeable {
 
   private final PoolMoveRecord record;
   private final PoolMove pool;
+  private final String poolUuid;
 
   /// A request to move a pool.
   ///
@@ -75,6 +77,7 @@ public final class PoolDirectoryMove implements Closeable {
             .query(Deadline.BULK, () -> ownedRealPath(target));
     record = new PoolMoveRecord(UUID.randomUUID().toString(), ownedRealPath(source), realTarget);
     pool = new PoolMove(volumes, record);
+    poolUuid = volumes.uuid().toString();
     onTarget(() -> checkTarget(record.source(), record.target()));
     requireReadable(otherFiles(record.source()));
     onTarget(this::copyPermissions);
@@ -94,15 +97,19 @@ public final class PoolDirectoryMove implements Closeable {
       throws StorageSystemException, IOException {
     var limiter = bytesPerSecond == null ? RateLimiter.unlimited() : RateLimiter.of(bytesPerSecond);
     var charged = new AtomicLong();
-    pool.copy((done, total) -> {
-      progress.report("move the pool", done, total);
-      try {
-        limiter.acquire((int) (done - charged.getAndSet(done)));
-        return !progress.isCancelled();
-      } catch (InterruptedIOException _) {
-        return false; // the copy reports that it was stopped
-      }
-    });
+    try (var io = JobIoMeter.start(poolUuid, "move", target().toString())) {
+      pool.copy((done, total) -> {
+        progress.report("move the pool", done, total);
+        long bytes = done - charged.getAndSet(done);
+        io.addRead(bytes);
+        try {
+          limiter.acquire((int) bytes);
+          return !progress.isCancelled();
+        } catch (InterruptedIOException _) {
+          return false; // the copy reports that it was stopped
+        }
+      });
+    }
     return new CopiedPool(pool.copiedBytes(), pool.hasUnreadableMetadata());
   }
 

@@ -42,6 +42,12 @@ public record MonitoringService(AgentFacade managed) {
   public record TimeSeriesView(
       String measure, String unit, List<List<Double>> points, List<List<Double>> forecast) {}
 
+  /// Which value stands for all samples that one point of a series covers.
+  public enum SeriesAggregate {
+    LAST,
+    MAXIMUM
+  }
+
   /// The result of a remedy.
   ///
   /// @param change null if the remedy runs a policy
@@ -89,7 +95,13 @@ public record MonitoringService(AgentFacade managed) {
   ///
   /// @throws IOException if the samples cannot be read
   public TimeSeriesView series(
-      String system, String uuid, SeriesMetric measure, Instant from, Instant to, int points)
+      String system,
+      String uuid,
+      SeriesMetric measure,
+      Instant from,
+      Instant to,
+      int points,
+      SeriesAggregate aggregate)
       throws IOException {
     var key = new SeriesKey(system, uuid, measure);
     var now = managed.now();
@@ -99,7 +111,7 @@ public record MonitoringService(AgentFacade managed) {
     return new TimeSeriesView(
         JsonRecordMapper.enumName(measure),
         JsonRecordMapper.enumName(measure.unit()),
-        downsample(history, points),
+        downsample(history, points, aggregate),
         forecastPoints(key, now.plus(Duration.between(from, to).dividedBy(2))));
   }
 
@@ -158,13 +170,23 @@ public record MonitoringService(AgentFacade managed) {
         "%s has no pool or volume named '%s'".formatted(inventory.system(), object));
   }
 
-  /// Reduces the history to at most `count` points, keeping the last sample of each interval.
-  private static List<List<Double>> downsample(List<SampleAggregate> history, int count) {
+  /// Reduces the history to at most `count` points.
+  private static List<List<Double>> downsample(
+      List<SampleAggregate> history, int count, SeriesAggregate aggregate) {
     var step = Math.max(1, Math.ceilDiv(history.size(), count));
     var points = new ArrayList<List<Double>>();
     for (var i = history.size() - 1; i >= 0; i -= step) {
       var sample = history.get(i).sample();
-      points.add(List.of((double) sample.at().getEpochSecond(), sample.value()));
+      double value =
+          switch (aggregate) {
+            case LAST -> sample.value();
+            case MAXIMUM ->
+                history.subList(Math.max(0, i + 1 - step), i + 1).stream()
+                    .mapToDouble(SampleAggregate::maximum)
+                    .max()
+                    .orElseThrow();
+          };
+      points.add(List.of((double) sample.at().getEpochSecond(), value));
     }
     return points.reversed();
   }

@@ -7,6 +7,8 @@ import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolStatusLineView;
 import io.lumeo.pools.ThinPoolView;
 import io.lumeo.service.client.RemoteDriverMessages;
+import io.lumeo.storage.iostat.IoSample;
+import io.lumeo.storage.iostat.JobIoMeter;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -35,6 +37,16 @@ public record ServedPoolService(StorageSystemRegistry systems, PoolHandle volume
   public List<NbdExportView> exports(String system) throws IOException {
     systems.served(system);
     return volumes.exports();
+  }
+
+  /// Returns the I/O counters of the pool, and of this server's jobs on it.
+  ///
+  /// @throws IOException if the system is not the served pool
+  public IoSample ioCounters(String system) throws IOException {
+    systems.served(system);
+    var pool = volumes.volumes().uuid().toString();
+    var jobs = JobIoMeter.running().sources().stream().filter(job -> job.uuid().equals(pool));
+    return volumes.ioCounters().plus(IoSample.of(jobs.toList()));
   }
 
   /// Finds an export by any name that an NBD client can use, even if it is not listed.

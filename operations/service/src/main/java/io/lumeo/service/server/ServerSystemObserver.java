@@ -18,6 +18,7 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.RemedyCommandTarget;
+import io.lumeo.storage.iostat.IoStatReport;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -95,14 +96,16 @@ record ServerSystemObserver(ServerServiceContext context) implements SystemObser
         member,
         member.inventory(),
         systems.state(member),
-        systems.managed().map(AgentFacade::configuration));
+        systems.managed().map(AgentFacade::configuration),
+        systems.managed().flatMap(agent -> agent.watch().ioStats(member.name())));
   }
 
   private record PolledSystem(
       RegisteredStorageSystem member,
       Optional<Inventory> latest,
       Path state,
-      Optional<Configuration> loadedConfiguration)
+      Optional<Configuration> loadedConfiguration,
+      Optional<IoStatReport> polledIoStats)
       implements ObservedSystem {
 
     @Override

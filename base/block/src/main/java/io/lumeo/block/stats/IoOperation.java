@@ -1,0 +1,8 @@
+package io.lumeo.block.stats;
+
+/// The kinds of request whose latency is measured.
+public enum IoOperation {
+  READ,
+  WRITE,
+  FLUSH
+}

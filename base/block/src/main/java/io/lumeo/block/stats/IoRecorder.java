@@ -1,0 +1,133 @@
+package io.lumeo.block.stats;
+
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+
+/// Counts the requests of one volume or disk, with a latency histogram for each [IoOperation].
+///
+/// Its size is constant, about 2 KiB. Recording a request reads the clock once and takes no lock.
+/// Thread-safe.
+public final class IoRecorder {
+  private static final long[] BOUNDS_NANOS =
+      OperationCounters.BUCKET_BOUNDS_MICROS.stream().mapToLong(micros -> micros * 1000).toArray();
+
+  private final LongSupplier clock;
+  private final long createdNanos;
+  private final Histogram reads = new Histogram();
+  private final Histogram writes = new Histogram();
+  private final Histogram flushes = new Histogram();
+  private final LongAdder throttledNanos = new LongAdder();
+
+  /// When the request that each thread works on began. A request that blocks always has a thread.
+  private final Map<Thread, Long> pending = new ConcurrentHashMap<>();
+
+  /// A blocking request.
+  @FunctionalInterface
+  public interface Request {
+    /// Performs the request.
+    ///
+    /// @throws IOException if it fails
+    void run() throws IOException;
+  }
+
+  /// Creates a recorder whose times are those of [System#nanoTime].
+  public IoRecorder() {
+    this(System::nanoTime);
+  }
+
+  IoRecorder(LongSupplier clock) {
+    this.clock = clock;
+    this.createdNanos = clock.getAsLong();
+  }
+
+  /// Performs a request and records it. A failed request counts with its latency, but no bytes.
+  ///
+  /// @throws IOException if the request fails
+  public void measure(IoOperation operation, long bytes, Request request) throws IOException {
+    long startNanos = clock.getAsLong();
+    long doneBytes = 0;
+    markPending(startNanos);
+    try {
+      request.run();
+      doneBytes = bytes;
+    } finally {
+      clearPending();
+      record(operation, doneBytes, startNanos);
+    }
+  }
+
+  /// Records a request that has just completed.
+  public void record(IoOperation operation, long bytes, long startNanos) {
+    var histogram =
+        switch (operation) {
+          case READ -> reads;
+          case WRITE -> writes;
+          case FLUSH -> flushes;
+        };
+    histogram.add(bytes, Math.max(0, clock.getAsLong() - startNanos));
+  }
+
+  /// Notes that the calling thread works on a request that began at this time, until its next call
+  /// of this method or of [#clearPending].
+  public void markPending(long startNanos) {
+    pending.put(Thread.currentThread(), startNanos);
+  }
+
+  /// Notes that the calling thread works on no request.
+  public void clearPending() {
+    pending.remove(Thread.currentThread());
+  }
+
+  /// Records a wait for an I/O limit.
+  public void recordThrottled(long nanos) {
+    throttledNanos.add(nanos);
+  }
+
+  /// Returns the counters. None of them is lower than in an earlier result.
+  public IoCounters counters() {
+    long now = clock.getAsLong();
+    var oldest = pending.values().stream().mapToLong(since -> Math.max(0, now - since)).max();
+    return new IoCounters(
+        reads.counters(),
+        writes.counters(),
+        flushes.counters(),
+        throttledNanos.sum() / 1000,
+        oldest.isPresent(),
+        oldest.orElse(0) / 1000,
+        (now - createdNanos) / 1000);
+  }
+
+  private static final class Histogram {
+    private final LongAdder[] buckets =
+        Stream.generate(LongAdder::new).limit(BOUNDS_NANOS.length + 1L).toArray(LongAdder[]::new);
+    private final LongAdder bytes = new LongAdder();
+
+    /// May wrap, which readers take for a reset: after 584 years of summed latency.
+    private final LongAdder nanos = new LongAdder();
+
+    /// Searches from the first bucket, so that the fastest requests pay the least.
+    void add(long requestBytes, long latencyNanos) {
+      int bucket = 0;
+      while (bucket < BOUNDS_NANOS.length && latencyNanos > BOUNDS_NANOS[bucket]) {
+        bucket++;
+      }
+      buckets[bucket].increment();
+      bytes.add(requestBytes);
+      nanos.add(latencyNanos);
+    }
+
+    OperationCounters counters() {
+      var counts = Arrays.stream(buckets).map(LongAdder::sum).toList();
+      return new OperationCounters(
+          counts.stream().mapToLong(Long::longValue).sum(),
+          bytes.sum(),
+          Long.divideUnsigned(nanos.sum(), 1000),
+          counts);
+    }
+  }
+}

@@ -1,0 +1,4 @@
+/// I/O counters and latency histograms.
+///
+/// Start with [IoRecorder].
+package io.lumeo.block.stats;

@@ -1,0 +1,122 @@
+package io.lumeo.service.monitoring;
+
+import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.monitoring.IoSampler;
+import io.lumeo.service.ObservedSystem;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.iostat.IoSample;
+import io.lumeo.storage.iostat.IoSource;
+import io.lumeo.storage.iostat.IoStatCalculator;
+import io.lumeo.storage.iostat.IoStatReport;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Measures the I/O of one system over consecutive intervals. For one thread.
+public final class IoStatService {
+  /// How long a renamed volume may keep its old name, and a deleted one its row.
+  private static final Duration INVENTORY_LIFETIME = Duration.ofSeconds(30);
+
+  private final ServiceContext context;
+  private final ObservedSystem system;
+  private final IoSampler sampler = new IoSampler();
+  private @Nullable Reading last;
+
+  /// @param nanos when the counters were read, by the monotonic clock
+  /// @param inventoryNanos the same for the inventory
+  private record Reading(
+      ManagedHost host, IoSample sample, long nanos, Inventory inventory, long inventoryNanos) {}
+
+  /// Finds a system, without reading its counters yet.
+  ///
+  /// @param system the SYSTEM of an address; empty for the default system
+  /// @throws StorageSystemException if the system is invalid
+  /// @throws IOException if the system does not exist, or the configuration is invalid
+  public IoStatService(ServiceContext context, String system)
+      throws StorageSystemException, IOException {
+    this.context = context;
+    this.system = context.observer().locate(system);
+  }
+
+  /// Returns the I/O between the last two polls of the agent in this process, if there is one.
+  public Optional<IoStatReport> lastPolled() {
+    return system.polledIoStats();
+  }
+
+  /// Waits for the end of the next interval, and returns its I/O. The first interval begins with
+  /// this call, and each later one where the previous one ended. After the first reading, a system
+  /// that does not answer yields a report without figures, which says why.
+  ///
+  /// @param interval is extended if the system refreshes its counters less often
+  /// @throws StorageSystemException if the first reading fails, or the thread is interrupted
+  /// @throws IOException if the configuration is unreadable or invalid
+  public IoStatReport next(Duration interval) throws StorageSystemException, IOException {
+    var earlier = last == null ? first() : last;
+    var refresh = Duration.ofSeconds(earlier.sample().refreshSeconds());
+    awaitEnd(earlier, refresh.compareTo(interval) > 0 ? refresh : interval);
+    var later = following(earlier);
+    last = later;
+    return IoStatCalculator.between(
+        earlier.sample(),
+        later.sample(),
+        Duration.ofNanos(later.nanos() - earlier.nanos()),
+        later.inventory(),
+        context.now());
+  }
+
+  private Reading first() throws StorageSystemException, IOException {
+    var host = system.configured().setup();
+    var inventory = inventory();
+    var sample = sampler.read(host, inventory);
+    long now = context.time().nanos();
+    return new Reading(host, sample, now, inventory, now);
+  }
+
+  private Reading following(Reading earlier) throws StorageSystemException, IOException {
+    try {
+      var sample = sampler.read(earlier.host(), earlier.inventory());
+      long now = context.time().nanos();
+      boolean isOutdated =
+          now - earlier.inventoryNanos() > INVENTORY_LIFETIME.toNanos()
+              || !volumes(earlier.sample()).containsAll(volumes(sample));
+      return isOutdated
+          ? new Reading(earlier.host(), sample, now, inventory(), now)
+          : new Reading(earlier.host(), sample, now, earlier.inventory(), earlier.inventoryNanos());
+    } catch (StorageSystemException.Cancelled stopped) {
+      throw stopped;
+    } catch (StorageSystemException e) {
+      var missing = IoSample.missing(String.valueOf(e.getMessage()));
+      return new Reading(
+          earlier.host(),
+          missing,
+          context.time().nanos(),
+          earlier.inventory(),
+          earlier.inventoryNanos());
+    }
+  }
+
+  private Inventory inventory() throws StorageSystemException, IOException {
+    return system.read(context.requester(), (_, names) -> names.inventory());
+  }
+
+  private static Set<String> volumes(IoSample sample) {
+    return sample.sources().stream()
+        .filter(source -> source.kind() == IoSource.Kind.VOLUME)
+        .map(IoSource::uuid)
+        .collect(Collectors.toSet());
+  }
+
+  private void awaitEnd(Reading start, Duration interval) throws StorageSystemException {
+    try {
+      context.time().newWakeup().await(interval.minusNanos(context.time().nanos() - start.nanos()));
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new StorageSystemException.Cancelled("the measurement was interrupted");
+    }
+  }
+}

@@ -1,0 +1,21 @@
+package io.lumeo.storage.iostat;
+
+import java.time.Instant;
+import java.util.List;
+
+/// The I/O of a system during an interval.
+///
+/// @param endedAt the end of the interval by the wall clock, on which no rate depends
+/// @param rows each pool, followed by its volumes, disks and jobs; within a kind the busiest first
+/// @param notes says which figures are missing, and why
+public record IoStatReport(
+    String system,
+    Instant endedAt,
+    double intervalSeconds,
+    List<IoStatRow> rows,
+    List<String> notes) {
+  public IoStatReport {
+    rows = List.copyOf(rows);
+    notes = List.copyOf(notes);
+  }
+}

@@ -1,0 +1,134 @@
+package io.lumeo.storage.iostat;
+
+import io.lumeo.block.stats.IoCounters;
+import io.lumeo.storage.ForwardingStorageSystem;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.ForwardingRangeChannel;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.content.VolumeRangeChannel;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+
+/// Counts the bytes that a running job, such as a backup, reads from and writes to one pool. The
+/// meters of a process are listed until they are closed. Thread-safe.
+public final class JobIoMeter implements AutoCloseable {
+  private static final Set<JobIoMeter> RUNNING = ConcurrentHashMap.newKeySet();
+
+  private final String pool;
+  private final String type;
+  private final String subject;
+  private final long startedNanos = System.nanoTime();
+  private final LongAdder readBytes = new LongAdder();
+  private final LongAdder writtenBytes = new LongAdder();
+
+  private JobIoMeter(String pool, String type, String subject) {
+    this.pool = pool;
+    this.type = type;
+    this.subject = subject;
+  }
+
+  /// Starts to list a job.
+  ///
+  /// @param pool its UUID
+  /// @param type such as `backup`
+  /// @param subject tells the job from others of its type
+  public static JobIoMeter start(String pool, String type, String subject) {
+    var meter = new JobIoMeter(pool, type, subject);
+    RUNNING.add(meter);
+    return meter;
+  }
+
+  /// Returns the counters of the jobs that run in this process, on any pool.
+  public static IoSample running() {
+    return IoSample.of(RUNNING.stream().map(JobIoMeter::source).toList());
+  }
+
+  /// Returns a view of a system whose volume data is counted for this job.
+  public StorageSystem meter(StorageSystem system) {
+    return new MeteredSystem(system);
+  }
+
+  /// Counts bytes that the job has read by other means.
+  public void addRead(long bytes) {
+    readBytes.add(bytes);
+  }
+
+  @Override
+  public void close() {
+    RUNNING.remove(this);
+  }
+
+  private IoSource source() {
+    var counters = IoCounters.ofBytes(readBytes.sum(), writtenBytes.sum());
+    return new IoSource(
+        IoSource.Kind.JOB,
+        pool,
+        type,
+        subject,
+        counters.withAgeMicros((System.nanoTime() - startedNanos) / 1000));
+  }
+
+  private final class MeteredSystem extends ForwardingStorageSystem {
+    MeteredSystem(StorageSystem system) {
+      super(system);
+    }
+
+    @Override
+    public VolumeRangeChannel open(String volume, List<VolumeRange> extents, boolean writable)
+        throws StorageSystemException {
+      return new MeteredChannel(system.open(volume, extents, writable));
+    }
+
+    @Override
+    public List<String> checksums(String volume, List<VolumeRange> ranges, int unitBytes)
+        throws StorageSystemException {
+      var checksums = system.checksums(volume, ranges, unitBytes);
+      addRead(VolumeRange.totalBytes(ranges));
+      return checksums;
+    }
+  }
+
+  private final class MeteredChannel extends ForwardingRangeChannel {
+    private final VolumeRangeChannel channel;
+
+    MeteredChannel(VolumeRangeChannel channel) {
+      super(channel.sizeBytes());
+      this.channel = channel;
+    }
+
+    @Override
+    public ByteBuffer read(long position, int lengthBytes) throws StorageSystemException {
+      var bytes = channel.read(position, lengthBytes);
+      addRead(lengthBytes);
+      return bytes;
+    }
+
+    @Override
+    public void write(long position, ByteBuffer bytes) throws StorageSystemException {
+      int lengthBytes = bytes.remaining();
+      channel.write(position, bytes);
+      writtenBytes.add(lengthBytes);
+    }
+
+    @Override
+    public byte[] digest() throws StorageSystemException {
+      var digest = channel.digest();
+      addRead(sizeBytes());
+      return digest;
+    }
+
+    @Override
+    protected <T> T forward(ChannelCall<T> call) throws StorageSystemException {
+      return call.apply(channel);
+    }
+
+    @Override
+    public void close() throws StorageSystemException {
+      channel.close();
+    }
+  }
+}
