@@ -42,6 +42,15 @@ export function percent(part: number, whole: number): string {
   return `${value > 99 && value < 100 ? 99 : Math.round(value)} %`;
 }
 
+/** Formats a latency such as 250 µs, 1.5 ms or 12 s. */
+export function latency(seconds: number | null | undefined): string {
+  if (seconds === null || seconds === undefined) {
+    return '–';
+  }
+  const [value, unit] = seconds === 0 || seconds >= 0.9995 ? [seconds, 's'] : seconds >= 0.0009995 ? [seconds * 1e3, 'ms'] : [seconds * 1e6, 'µs'];
+  return `${Number(value.toPrecision(3))} ${unit}`;
+}
+
 export function count(value: number, language: string): string {
   return new Intl.NumberFormat(language).format(value);
 }

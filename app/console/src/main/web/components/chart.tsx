@@ -2,13 +2,14 @@ import { useEffect, useRef } from 'react';
 import UPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
 import type { Series } from '../api/model.ts';
-import { bytes, day, moment } from '../format.ts';
+import { bytes, day, latency, moment } from '../format.ts';
 import { useTheme } from '../settings.ts';
 import { useMessages } from '../messages/index.ts';
 
 interface Line {
   label: string;
-  points: [number, number][];
+  /** A null value interrupts the line. */
+  points: [number, number | null][];
 }
 
 interface ChartProps {
@@ -18,13 +19,16 @@ interface ChartProps {
   forecast?: Series['forecast'];
   /** A limit, drawn as a line. */
   limit?: { label: string; value: number } | undefined;
-  unit?: 'bytes' | 'bytes/s' | 'count';
+  unit?: 'bytes' | 'bytes/s' | 'count' | 'seconds';
   height?: number;
   /** Applies to charts without a forecast or a limit. */
   hasLegend?: boolean;
   /** The time range in epoch seconds; defaults to the range of the data. */
   span?: [number, number] | undefined;
 }
+
+/** Keeps a chart of tiny values from magnifying them. */
+const LOWEST_TOP: Record<string, number> = { count: 1, seconds: 0.0001 };
 
 /** A time series chart. Its label is the text alternative for the canvas. */
 export function Chart({ label, lines, forecast = [], limit, unit = 'bytes', height = 200, hasLegend, span }: ChartProps) {
@@ -40,11 +44,8 @@ export function Chart({ label, lines, forecast = [], limit, unit = 'bytes', heig
     let plot: UPlot | undefined;
     const draw = (): void => {
       plot?.destroy();
-      plot = new UPlot(
-        options(element, { lines, forecast, limit, unit, height, span }, language, t.forecast),
-        table(lines, forecast, limit?.value),
-        element,
-      );
+      const data = table(lines, forecast, limit?.value);
+      plot = new UPlot(options(element, { lines, forecast, limit, unit, height, span }, [...data[0]], language, t.forecast), data, element);
     };
     draw();
     const dark = matchMedia('(prefers-color-scheme: dark)');
@@ -62,7 +63,7 @@ export function Chart({ label, lines, forecast = [], limit, unit = 'bytes', heig
   const end = forecast.at(-1);
   const parts = [
     label,
-    last === undefined ? '' : written(last, unit),
+    typeof last !== 'number' ? '' : written(last, unit),
     end ? t.expected(written(end[1], unit), written(end[3], unit), day(end[0] * 1000, language)) : '',
   ];
   return (
@@ -82,7 +83,10 @@ export function Chart({ label, lines, forecast = [], limit, unit = 'bytes', heig
 }
 
 function written(value: number, unit: string): string {
-  return unit === 'count' ? String(Math.round(value)) : bytes(value) + (unit === 'bytes/s' ? '/s' : '');
+  if (unit === 'seconds') {
+    return latency(value);
+  }
+  return unit === 'count' ? String(Number(value.toFixed(value < 10 ? 1 : 0))) : bytes(value) + (unit === 'bytes/s' ? '/s' : '');
 }
 
 /** Aligns all series on one time column, as uPlot requires: times, lines, low, middle, high, limit. */
@@ -94,7 +98,7 @@ export function table(
   const times = [
     ...new Set([...lines.flatMap((line) => line.points.map(([time]) => time)), ...forecast.map(([time]) => time)]),
   ].toSorted((a, b) => a - b);
-  const column = (values: Map<number, number>): (number | null | undefined)[] =>
+  const column = (values: Map<number, number | null>): (number | null | undefined)[] =>
     times.map((time) => values.get(time));
   const columns = lines.map((line) => column(new Map(line.points)));
   for (const place of [1, 2, 3] as const) {
@@ -107,6 +111,7 @@ export function table(
 function options(
   element: HTMLElement,
   shown: { lines: Line[]; forecast: Series['forecast']; unit: string; height: number } & Pick<ChartProps, 'limit' | 'span'>,
+  times: number[],
   language: string,
   forecastWord: string,
 ): UPlot.Options {
@@ -119,7 +124,7 @@ function options(
     ticks: { show: false },
   };
   const value = (_: UPlot, raw: number | null): string => (raw === null ? '–' : written(raw, shown.unit));
-  const strokes = [color('accent'), color('shared-ink')];
+  const strokes = [color('accent'), color('shared-ink'), color('ink'), color('critical')];
   const first = shown.lines.length + 1;
   const hasForecast = shown.forecast.length > 0;
   return {
@@ -130,7 +135,7 @@ function options(
     cursor: { y: false, points: { size: 6 }, drag: { x: false, y: false } },
     scales: {
       x: shown.span ? { auto: false, min: shown.span[0], max: shown.span[1], range: shown.span } : {},
-      y: { range: (_, __, high) => [0, Math.max(high * 1.08, shown.unit === 'count' ? 1 : 1024)] },
+      y: { range: (_, __, high) => [0, Math.max(high * 1.08, LOWEST_TOP[shown.unit] ?? 1024)] },
     },
     axes: [
       {
@@ -151,7 +156,7 @@ function options(
         ...axis,
         size: 72,
         space: 26,
-        incrs: shown.unit === 'count' ? undefined : powersOfTwo(),
+        incrs: shown.unit.startsWith('bytes') ? powersOfTwo() : undefined,
         values: (_, splits) => splits.map((each) => written(each, shown.unit)),
       } as UPlot.Axis,
     ],
@@ -161,8 +166,7 @@ function options(
         label: line.label,
         stroke: strokes[index] ?? color('ink'),
         width: 1.75,
-        points: { show: line.points.length < 2 },
-        spanGaps: true,
+        points: { show: line.points.length < 2, size: 4, filter: () => isolated(line, times) },
         value,
       })),
       { label: `${forecastWord} ↓`, stroke: 'transparent', points: { show: false }, value },
@@ -188,6 +192,13 @@ function options(
       ? { bands: [{ series: [first + 2, first] as [number, number], fill: color('band') }] }
       : {}),
   };
+}
+
+/** Returns the places in `times` of the points that no line reaches, and that need a dot to be seen. */
+function isolated({ points }: Line, times: number[]): number[] | null {
+  const isGap = (place: number): boolean => (points[place]?.[1] ?? null) === null;
+  const alone = points.filter((_, place) => !isGap(place) && isGap(place - 1) && isGap(place + 1));
+  return alone.length > 0 ? alone.map(([time]) => times.indexOf(time)) : null;
 }
 
 /** Shows a tooltip with the measured or forecast values at the pointer. */

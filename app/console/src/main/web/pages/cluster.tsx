@@ -9,6 +9,8 @@ import { bytes, count, parseBytes } from '../format.ts';
 import { Action } from '../components/action.tsx';
 import type { Closing } from '../components/dialog.tsx';
 import { Dialog, Opener, TextField } from '../components/dialog.tsx';
+import { Busiest } from '../components/busiest.tsx';
+import { IoHistory } from '../components/io-history.tsx';
 import { Empty, Line, Loaded, Page, Section } from '../components/page.tsx';
 import { Bar, Fact, Facts, State } from '../components/widgets.tsx';
 import { changed } from '../components/task.tsx';
@@ -62,7 +64,8 @@ function ClusterStatus({ system }: { system: string }) {
   const { t } = useMessages();
   const state = usePolled<Cluster>(at(system, 'cluster'));
   const alerts = useActiveAlerts().filter((alert) => alert.system === system);
-  const thresholds = useStorage('pools', system).data?.[0]?.thresholds ?? null;
+  const pool = useStorage('pools', system).data?.[0];
+  const thresholds = pool?.thresholds ?? null;
   const ofNodes = { system, alerts, thresholds };
   return (
     <Loaded of={state}>
@@ -73,6 +76,8 @@ function ClusterStatus({ system }: { system: string }) {
             <Space cluster={cluster} thresholds={thresholds} />
             <Healing system={system} cluster={cluster} />
           </div>
+          {pool && <IoHistory system={system} uuid={pool.uuid} pool={pool.uuid} />}
+          {pool && <Busiest system={system} pool={pool.uuid} />}
           {zonesOf(cluster.nodes).map(([zone, nodes]) => (
             <Nodes key={zone} title={zone ? t.cluster.datanodesIn(zone) : t.cluster.datanodes} nodes={nodes} {...ofNodes} />
           ))}

@@ -4,6 +4,8 @@ import { bytes, count } from '../format.ts';
 import { AllocationMap } from '../components/allocation-map.tsx';
 import { Opener } from '../components/dialog.tsx';
 import { ForecastCharts } from '../components/forecast.tsx';
+import { Busiest } from '../components/busiest.tsx';
+import { IoHistory } from '../components/io-history.tsx';
 import { Empty, Loaded, Page, Section } from '../components/page.tsx';
 import { Command, Fact, Facts, Filled, Status, Usage, byStatus } from '../components/widgets.tsx';
 import type { Column } from '../components/table.tsx';
@@ -147,6 +149,8 @@ function Details({ pool }: { pool: Located<Pool> }) {
         )}
         <Fact name="UUID">{pool.uuid}</Fact>
       </Facts>
+      <IoHistory system={pool.system} uuid={pool.uuid} pool={pool.uuid} />
+      <Busiest system={pool.system} pool={pool.uuid} />
       <ForecastCharts uuid={pool.uuid} />
       {volumes.length > 0 && (
         <Section title={t.pools.takers}>

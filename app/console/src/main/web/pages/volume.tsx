@@ -1,13 +1,13 @@
-import { useMemo, useState } from 'react';
+import { useState } from 'react';
 import { refresh, useResource } from '../api/live.ts';
-import type { Export, Series, System, Volume } from '../api/model.ts';
+import type { Export, System, Volume } from '../api/model.ts';
 import { bytes, moment } from '../format.ts';
 import type { LineageNode } from '../lineage.ts';
 import { lineage, relatives } from '../lineage.ts';
-import { Chart } from '../components/chart.tsx';
 import { ExclusiveSpaceStatus, wouldFree } from '../components/exclusive-space.tsx';
 import { Opener } from '../components/dialog.tsx';
 import { ForecastCharts } from '../components/forecast.tsx';
+import { IoHistory } from '../components/io-history.tsx';
 import { LiveIo } from '../components/live-io.tsx';
 import { Empty, Loaded, Page, Section } from '../components/page.tsx';
 import { Bar, Command, Fact, Facts, Filled, Status, Tags, Time } from '../components/widgets.tsx';
@@ -129,6 +129,7 @@ function Details({ volume, all }: Of & { all: Located<Volume>[] }) {
       {system && <Recovery system={system} snapshots={snapshots} />}
       {volume.isSnapshot && <RetentionSection snapshot={volume} />}
       {system && <Access volume={volume} system={system} />}
+      {!volume.isSnapshot && <IoHistory system={volume.system} uuid={volume.uuid} pool={volume.poolUuid} />}
       {!volume.isSnapshot && <Grants volume={volume} />}
       <ForecastCharts uuid={volume.uuid} />
       <Properties volume={volume} />
@@ -227,30 +228,12 @@ function Access({ volume, system }: Of & { system: System }) {
         )}
         {served && <Fact name={t.volumes.clients}>{served.clients.join(', ') || t.none}</Fact>}
       </Facts>
-      {served ? <LiveIo path={at(system.name, 'exports', served.name)} onWritten={reload} /> : <Traffic volume={volume} />}
+      {served && <LiveIo path={at(system.name, 'exports', served.name)} onWritten={reload} />}
     </Section>
   );
 }
 
 const reload = (): Promise<void> => refresh('/systems/');
-
-/** Charts the last day's reads and writes at the poll interval. */
-function Traffic({ volume: { system, uuid } }: Of) {
-  const { t } = useMessages();
-  const [from] = useState(() => new Date(Date.now() - 86_400_000).toISOString());
-  const of = (measure: string): string =>
-    `/series?${new URLSearchParams({ system, object: uuid, measure, from, points: '300' }).toString()}`;
-  const read = useResource<Series>(of('read-rate')).data;
-  const written = useResource<Series>(of('write-rate')).data;
-  const lines = useMemo(
-    () => [
-      { label: t.volumes.read, points: read?.points ?? [] },
-      { label: t.volumes.written, points: written?.points ?? [] },
-    ],
-    [t, read, written],
-  );
-  return lines.some(({ points }) => points.length > 1) && <Chart label={t.volumes.ioToday} unit="bytes/s" height={150} lines={lines} hasLegend />;
-}
 
 function Properties({ volume }: Of) {
   const { t } = useMessages();
