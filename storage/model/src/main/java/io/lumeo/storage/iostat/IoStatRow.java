@@ -1,6 +1,7 @@
 package io.lumeo.storage.iostat;
 
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -68,6 +69,8 @@ public record IoStatRow(
   }
 
   private Stream<OperationRates> operations() {
-    return Stream.of(read, write, flush).filter(Objects::nonNull);
+    return Stream.of(
+            Optional.ofNullable(read), Optional.ofNullable(write), Optional.ofNullable(flush))
+        .flatMap(Optional::stream);
   }
 }
