@@ -498,6 +498,71 @@ public final class ThinDevice implements BlockDevice {
     }
   }
 
+  // Relocation
+
+  /// Writes the content of a block that is being [relocated][#relocate].
+  @FunctionalInterface
+  public interface BlockFiller {
+    /// Fills the whole of a free data block, or returns false to decline it.
+    ///
+    /// @throws IOException if it fails; the block is then not mapped
+    boolean fill(long dataBlock) throws IOException;
+  }
+
+  /// Maps the unshared block at `offset` to a new data block, which `filler` writes while I/O to
+  /// the block is paused. The old data block is unchanged, and is free after the next commit. Never
+  /// waits for space, or for the I/O scheduler: it is meant for a [BlockInitializingDevice].
+  ///
+  /// @param maxOffers how many free blocks `filler` is offered, one after another
+  /// @return false, with the mapping unchanged, if the block is unmapped or shared, the pool has no
+  ///   data or metadata block to spare, or `filler` declines all
+  /// @throws IOException if the device is not writable, or `filler` or the metadata update fails
+  public boolean relocate(long offset, int maxOffers, BlockFiller filler) throws IOException {
+    checkWritable(offset, 1);
+    long virtualBlock = grid.block(offset);
+    var stripe = stripe(virtualBlock);
+    long stamp = stripe.writeLock();
+    boolean relocated;
+    try {
+      requireInBounds(offset, 1);
+      var metadata = requireMetadata();
+      long mapping = metadata.lookup(state, virtualBlock);
+      relocated =
+          mapping != BlockMapping.HOLE
+              && !metadata.isShared(state, virtualBlock, mapping)
+              && remap(virtualBlock, mapping, maxOffers, filler);
+    } finally {
+      stripe.unlockWrite(stamp);
+      pool.deliverEvents();
+    }
+    completeChange();
+    return relocated;
+  }
+
+  private boolean remap(long virtualBlock, long mapping, int maxOffers, BlockFiller filler)
+      throws IOException {
+    for (int offers = 0; offers < maxOffers; offers++) {
+      var reserved = pool.allocator.reserve(state, virtualBlock, List.of(false));
+      if (reserved.isEmpty()) {
+        return false;
+      }
+      var reservation = reserved.getFirst();
+      boolean mapped = false;
+      try {
+        if (filler.fill(reservation.dataBlock())) {
+          pool.markDataDirty();
+          mapped = pool.unshare(virtualBlock, reservation, BlockMapping.dataBlock(mapping));
+          return mapped;
+        }
+      } finally {
+        if (!mapped) {
+          pool.allocator.cancel(reservation);
+        }
+      }
+    }
+    return false;
+  }
+
   // Repair
 
   /// Decides whether a range still has the damage that is to be repaired.

@@ -174,6 +174,23 @@ final class ChecksummedDevice extends JournaledDevice implements BlockInitializi
     }
   }
 
+  /// Fills a free block with `content`, which has the size of a block.
+  void fill(long block, MemorySegment content) throws IOException {
+    provision(block, ZEROES, 0, content);
+  }
+
+  /// Fills a free block from a block whose pages are all in the open batch, without reading the
+  /// data file.
+  void fillFromBatch(long block, long origin) throws IOException {
+    var content = takeBuffer();
+    try {
+      journal.readBuffered(origin, content);
+      fill(block, content);
+    } finally {
+      returnBuffer(content);
+    }
+  }
+
   private void zero(long block) throws IOException {
     journal.zeroBlock(block);
     journal.write(ExtentStoreFileType.CHECKSUMS, checksumOffset(block), checksumsOfZeroes);
@@ -181,8 +198,7 @@ final class ChecksummedDevice extends JournaledDevice implements BlockInitializi
 
   /// Needs no lock: shared blocks are never written.
   private void copy(long block, long origin) throws IOException {
-    var idle = idleBuffers.poll();
-    var content = idle == null ? ExtentStoreEncoding.offHeap(blockBytes) : idle;
+    var content = takeBuffer();
     var stored = ExtentStoreEncoding.onHeap(blockBytes / DATA_BYTES_PER_CHECKSUM_BYTE);
     try {
       journal.read(ExtentStoreFileType.DATA, origin * blockBytes, content);
@@ -190,8 +206,17 @@ final class ChecksummedDevice extends JournaledDevice implements BlockInitializi
       journal.copyBlock(block, origin, content);
       journal.write(ExtentStoreFileType.CHECKSUMS, checksumOffset(block), stored);
     } finally {
-      var _ = idleBuffers.offer(content); // surplus buffers are garbage-collected
+      returnBuffer(content);
     }
+  }
+
+  private MemorySegment takeBuffer() {
+    var idle = idleBuffers.poll();
+    return idle == null ? ExtentStoreEncoding.offHeap(blockBytes) : idle;
+  }
+
+  private void returnBuffer(MemorySegment buffer) {
+    var _ = idleBuffers.offer(buffer); // surplus buffers are garbage-collected
   }
 
   private synchronized void allocateChecksums(long block) throws IOException {

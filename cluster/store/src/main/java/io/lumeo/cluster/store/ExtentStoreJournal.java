@@ -166,11 +166,43 @@ final class ExtentStoreJournal {
     freedBytes.addAndGet((end - begin) * blockBytes);
   }
 
+  /// Whether filling this free data block would bypass the log.
+  boolean canFillInPlace(long block) {
+    return !recent.isReassigned(block);
+  }
+
+  /// Whether the open batch has allocated or freed a data block.
+  boolean isReassignedInOpenBatch(long block) {
+    return recent.isReassignedIn(block, batches.open().number);
+  }
+
+  /// Whether the open batch holds every page of a data block.
+  boolean isFullyBuffered(long block) {
+    return batches.open().holdsAll(block * blockBytes, blockBytes);
+  }
+
+  /// Reads a data block that [#isFullyBuffered].
+  void readBuffered(long block, MemorySegment target) {
+    batches.open().overlay(ExtentStoreFileType.DATA, block * blockBytes, target);
+  }
+
+  /// Records that a new block has replaced a data block, whose buffered pages need not be logged.
+  void onRelocated(long block) {
+    var open = batches.open();
+    open.addRelocated(blockBytes);
+    // The block may be the origin of a copy in this batch, whose replay would lack those pages.
+    open.markBypassed();
+    // A commit of the pool may have freed it just now, and the pages may be its next owner's.
+    recent.unlessReassignedIn(block, open.number, () -> open.drop(block * blockBytes, blockBytes));
+  }
+
   /// Whether the open batch, including the additional bytes, should be committed before it grows
-  /// further.
+  /// further. Relocated blocks count because their old copies hold space until then.
   boolean isBatchFull(long additionalBytes) {
-    return batches.open().bufferedBytes() + additionalBytes
-        > (long) label.logSectors() * ExtentStoreEncoding.SECTOR / 16;
+    long logBytes = (long) label.logSectors() * ExtentStoreEncoding.SECTOR;
+    var open = batches.open();
+    return open.bufferedBytes() + additionalBytes > logBytes / 16
+        || open.relocatedBytes() >= logBytes / 2;
   }
 
   /// Ends the open batch, which is to be committed next.

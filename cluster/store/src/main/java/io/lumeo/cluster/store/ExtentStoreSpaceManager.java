@@ -120,12 +120,21 @@ final class ExtentStoreSpaceManager {
     return needed;
   }
 
+  /// Claims one block if `headroomBlocks` more would remain in the pool and in the file system.
+  /// Never waits. If it returns true, the caller must [#release] the block.
+  boolean tryClaimSpareBlock(long headroomBlocks) throws IOException {
+    long onDisk = blocksLeftInFileSystem();
+    synchronized (this) {
+      return tryClaim(1, Math.min(totalBlocks - usedBlocks, onDisk) - headroomBlocks);
+    }
+  }
+
   private long blocksLeftInFileSystem() throws IOException {
     return (files.usableBytes() - FILE_SYSTEM_MARGIN_BYTES) / blockBytes;
   }
 
-  private synchronized boolean tryClaim(long blocks, long onDisk) {
-    if (claimedBlocks + blocks > Math.min(totalBlocks - usedBlocks, onDisk)) {
+  private synchronized boolean tryClaim(long blocks, long limit) {
+    if (claimedBlocks + blocks > Math.min(totalBlocks - usedBlocks, limit)) {
       return false;
     }
     claimedBlocks += blocks;

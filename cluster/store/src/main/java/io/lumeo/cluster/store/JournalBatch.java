@@ -11,6 +11,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
 
 /// The changes between two flushes, buffered in memory until they become one log entry. Threads may
 /// read and write concurrently if they access different bytes.
@@ -57,6 +58,7 @@ final class JournalBatch {
   private final ConcurrentHashMap<Long, Page> pages = new ConcurrentHashMap<>();
   private final Queue<BlockCopy> copies = new ConcurrentLinkedQueue<>();
   private final Set<Long> filledInPlace = ConcurrentHashMap.newKeySet();
+  private final AtomicLong relocatedBytes = new AtomicLong();
   private volatile boolean bypassed;
 
   JournalBatch(long number) {
@@ -121,6 +123,32 @@ final class JournalBatch {
       }
     }
     return true;
+  }
+
+  /// Whether it holds every page of a range of the data file.
+  boolean holdsAll(long offset, long lengthBytes) {
+    // Backwards, because the last page is the one that a stream has not reached.
+    for (long at = offset + lengthBytes - PAGE; at >= offset; at -= PAGE) {
+      if (!pages.containsKey(key(ExtentStoreFileType.DATA, at))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /// Forgets its writes to a range of the data file that nothing references any more.
+  void drop(long offset, long lengthBytes) {
+    for (long at = offset; at < offset + lengthBytes; at += PAGE) {
+      pages.remove(key(ExtentStoreFileType.DATA, at));
+    }
+  }
+
+  void addRelocated(long lengthBytes) {
+    relocatedBytes.addAndGet(lengthBytes);
+  }
+
+  long relocatedBytes() {
+    return relocatedBytes.get();
   }
 
   void addCopy(BlockCopy copy) {

@@ -42,6 +42,7 @@ public final class JournaledExtentStore implements ExtentStore {
   private final ExtentTable table;
   private final ExtentStoreSpaceManager space;
   private final GroupCommitter committer;
+  private final BlockRelocator relocator;
   private final AtomicBoolean closed = new AtomicBoolean();
 
   /// Opens the store in `dir`, or creates one if there is none. An existing store grows to the
@@ -147,10 +148,11 @@ public final class JournaledExtentStore implements ExtentStore {
     this.health = new ExtentStoreHealth(files.get(ExtentStoreFileType.DATA).name());
     this.journal =
         new ExtentStoreJournal(files, WalReplayer.run(files, geometry), background, health, clock);
+    var data = new ChecksummedDevice(journal, geometry.blockBytes());
     this.pool =
         ThinPool.open(
             checkedMetadata(),
-            new ChecksummedDevice(journal, geometry.blockBytes()),
+            data,
             PoolOptions.DEFAULT.withErrorIfNoSpace(true),
             new FrozenPoolClock());
     this.table = new ExtentTable(journal, pool, geometry.extentBytes());
@@ -161,6 +163,7 @@ public final class JournaledExtentStore implements ExtentStore {
     this.space = new ExtentStoreSpaceManager(pool, files);
     space.reserve();
     this.committer = new GroupCommitter(pool, journal, space, health);
+    this.relocator = new BlockRelocator(journal, data, space, geometry);
   }
 
   /// Checks the metadata up front: damage found later would stop the store after every start.
@@ -284,7 +287,7 @@ public final class JournaledExtentStore implements ExtentStore {
         offset,
         source.byteSize(),
         () -> blocksNeeded(pid, offset, source.byteSize(), false),
-        (at, length) -> device.write(at, source.asSlice(at - offset, length)));
+        (at, length) -> relocator.write(device, at, source.asSlice(at - offset, length)));
   }
 
   @Override
@@ -295,7 +298,10 @@ public final class JournaledExtentStore implements ExtentStore {
         offset,
         lengthBytes,
         () -> blocksNeeded(pid, offset, lengthBytes, punch),
-        (at, length) -> device.writeZeroes(at, length, mode));
+        (at, length) -> {
+          device.writeZeroes(at, length, mode);
+          relocator.relocateIfBuffered(device, at);
+        });
   }
 
   @Override

@@ -53,6 +53,22 @@ final class RecentBlockTracker {
     }
   }
 
+  /// Whether the block was allocated or freed by a batch that is still in the log.
+  synchronized boolean isReassigned(long block) {
+    return reassigned.containsKey(block);
+  }
+
+  synchronized boolean isReassignedIn(long block, long batch) {
+    return reassigned.getOrDefault(block, 0L) == batch;
+  }
+
+  /// Runs `action` unless `batch` has allocated or freed the block. Neither can happen meanwhile.
+  synchronized void unlessReassignedIn(long block, long batch, Runnable action) {
+    if (!isReassignedIn(block, batch)) {
+      action.run();
+    }
+  }
+
   synchronized void markOrigin(long block, long batch) {
     origins.put(block, batch);
   }

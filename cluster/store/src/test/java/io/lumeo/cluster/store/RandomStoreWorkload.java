@@ -51,9 +51,13 @@ final class RandomStoreWorkload {
   }
 
   void step() throws IOException {
+    unlessRefused(this::changeOrFlush);
+  }
+
+  private void unlessRefused(GroupCommitter.Action action) throws IOException {
     int before = possible.size();
     try {
-      changeOrFlush();
+      action.run();
     } catch (StorageException.OutOfSpace _) {
       possible.subList(before, possible.size()).clear();
       refusals++;
@@ -88,6 +92,7 @@ final class RandomStoreWorkload {
       }
       case 4, 5, 6, 7, 8 -> flush();
       case 9, 10, 11 -> change(pid, true);
+      case 12, 13 -> stream(pid);
       default -> change(pid, false);
     }
   }
@@ -106,15 +111,34 @@ final class RandomStoreWorkload {
     int length = (1 + random.nextInt(Math.min(most, EXTENT - offset) / unit)) * unit;
     var bytes = zero ? new byte[length] : bytes(length);
     boolean punch = zero && random.nextInt(4) > 0;
-    for (int at = offset; at < offset + length; at += BLOCK - at % BLOCK) {
-      int end = Math.min(offset + length, at + BLOCK - at % BLOCK);
-      possible.add(
-          now().write(pid, at, Arrays.copyOfRange(bytes, at - offset, end - offset), punch));
-    }
+    expect(pid, offset, bytes, punch);
     if (zero) {
       store.zero(pid, offset, length, punch);
     } else {
       store.write(pid, offset, MemorySegment.ofArray(bytes));
+    }
+  }
+
+  /// Covers at least one block with adjacent writes that are smaller than a block.
+  private void stream(long pid) throws IOException {
+    int length = List.of(BLOCK / 4, BLOCK / 2, 25_000).get(random.nextInt(3));
+    int start = random.nextInt(2 * BLOCK / length) * length;
+    for (int at = start; at < start + 2 * BLOCK && at + length <= EXTENT; at += length) {
+      int offset = at;
+      var bytes = bytes(length);
+      unlessRefused(() -> {
+        expect(pid, offset, bytes, false);
+        store.write(pid, offset, MemorySegment.ofArray(bytes));
+      });
+    }
+  }
+
+  private void expect(long pid, int offset, byte[] bytes, boolean punch) {
+    int length = bytes.length;
+    for (int at = offset; at < offset + length; at += BLOCK - at % BLOCK) {
+      int end = Math.min(offset + length, at + BLOCK - at % BLOCK);
+      possible.add(
+          now().write(pid, at, Arrays.copyOfRange(bytes, at - offset, end - offset), punch));
     }
   }
 

@@ -26,6 +26,7 @@ final class SimulatedStoreFiles implements ExtentStoreFileSet {
   private final Map<ExtentStoreFileType, CrashingDisk> disks =
       new EnumMap<>(ExtentStoreFileType.class);
   private final Queue<Runnable> background = new ConcurrentLinkedQueue<>();
+  private volatile long usableBytes = Long.MAX_VALUE;
 
   private SimulatedStoreFiles(
       ExtentStoreFormat format, Function<ExtentStoreFileType, CrashingDisk> disk) {
@@ -41,7 +42,10 @@ final class SimulatedStoreFiles implements ExtentStoreFileSet {
   }
 
   static SimulatedStoreFiles formatted(int blocks, long logMebibytes) throws IOException {
-    var format = new ExtentStoreFormat((long) blocks * BLOCK, GEOMETRY, logMebibytes << 20);
+    return formatted(new ExtentStoreFormat((long) blocks * BLOCK, GEOMETRY, logMebibytes << 20));
+  }
+
+  static SimulatedStoreFiles formatted(ExtentStoreFormat format) throws IOException {
     var disks = new SimulatedStoreFiles(format, part -> new CrashingDisk(format.fileBytes(part)));
     format.write(disks);
     return disks;
@@ -90,6 +94,21 @@ final class SimulatedStoreFiles implements ExtentStoreFileSet {
     disks.values().forEach(disk -> disk.inject(fault));
   }
 
+  void setUsableBytes(long bytes) {
+    usableBytes = bytes;
+  }
+
+  /// The space that the data blocks occupy in the file system.
+  long dataFootprintBytes() throws IOException {
+    var data = get(ExtentStoreFileType.DATA);
+    int blockBytes = format.geometry().blockBytes();
+    long bytes = 0;
+    for (long at = 0; at < data.sizeBytes(); at += blockBytes) {
+      bytes += data.isHole(at, blockBytes) ? 0 : blockBytes;
+    }
+    return bytes;
+  }
+
   void flip(ExtentStoreFileType part, long offset, int bit) throws IOException {
     var one = new byte[1];
     disk(part).read(offset, MemorySegment.ofArray(one));
@@ -126,7 +145,7 @@ final class SimulatedStoreFiles implements ExtentStoreFileSet {
 
   @Override
   public long usableBytes() {
-    return Long.MAX_VALUE;
+    return usableBytes;
   }
 
   @Override

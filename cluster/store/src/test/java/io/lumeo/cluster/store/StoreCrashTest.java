@@ -31,6 +31,12 @@ class StoreCrashTest {
     assertThat(live(SimulatedStoreFiles.formatted(5), random)).isPositive();
   }
 
+  /// A batch of this log holds several blocks, and the allocator soon returns to freed ones.
+  @SeededTest(seeds = 3, nightly = 100)
+  void blocksThatAreRelocatedFromABatchSurviveAPowerCut(Random random) throws IOException {
+    live(SimulatedStoreFiles.formatted(32, 8), random);
+  }
+
   /// Each life begins with a recovery, in which the power is cut as well. Returns the refusals.
   private static int live(SimulatedStoreFiles formatted, Random random) throws IOException {
     var disks = formatted;
@@ -136,7 +142,7 @@ class StoreCrashTest {
     store.create(1, 0, HEADER);
     store.write(1, 0, filled(BLOCK, 1));
     for (int i = 0; i < 40; i++) { // half of the log, so that a checkpoint is begun
-      store.write(1, BLOCK, filled(BLOCK, 1));
+      store.write(1, BLOCK, filled(BLOCK - 4096, 1));
       store.flush();
     }
     store.create(2, 1, HEADER);
