@@ -6,7 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/// Reads the memory and CPU usage of processes from `/proc`.
+/// Reads the memory, CPU and disk usage of processes from `/proc`.
 public final class ProcessStats {
   private ProcessStats() {}
 
@@ -18,6 +18,11 @@ public final class ProcessStats {
   /// Returns the current resident set size of a process, in bytes.
   public static long residentBytes(long pid) throws IOException {
     return memory("/proc/" + pid + "/status", "VmRSS");
+  }
+
+  /// Returns the bytes that a process has written to disks, directly or by dirtying the page cache.
+  public static long writtenBytes(long pid) throws IOException {
+    return number("/proc/" + pid + "/io", "write_bytes");
   }
 
   /// CPU times.
@@ -70,9 +75,13 @@ public final class ProcessStats {
 
   /// A `Name: 123 kB` line of a file in /proc, in bytes.
   static long memory(String file, String name) throws IOException {
+    return number(file, name) << 10;
+  }
+
+  private static long number(String file, String name) throws IOException {
     for (var line : Files.readAllLines(Path.of(file))) {
       if (line.startsWith(name + ":")) {
-        return Long.parseLong(line.replaceAll("[^0-9]", "")) << 10;
+        return Long.parseLong(line.replaceAll("[^0-9]", ""));
       }
     }
     throw new IOException(file + " has no " + name);

@@ -20,10 +20,15 @@ public final class ClusterBenchmark {
   private static final double START_SECONDS = 10;
   private static final double REPAIR_SECONDS = 30;
   private static final double LEADER_PAUSE_MILLIS = 2_000;
+
+  /// Three replicas, and a tenth for checksums, metadata and logs.
+  private static final double WRITE_AMPLIFICATION = 3.3;
+
   private static final Set<VolumeBenchmarkCase> AHEAD_OF_CEPH =
       EnumSet.range(VolumeBenchmarkCase.STREAM_WRITE, VolumeBenchmarkCase.READ_1);
-  private static final Set<VolumeBenchmarkCase> AFTER_SNAPSHOT =
-      EnumSet.of(VolumeBenchmarkCase.AFTER_SNAPSHOT_1, VolumeBenchmarkCase.AFTER_SNAPSHOT_16);
+  private static final Set<VolumeBenchmarkCase> WITHOUT_PEER_TARGET =
+      EnumSet.range(
+          VolumeBenchmarkCase.AFTER_SNAPSHOT_16, VolumeBenchmarkCase.DISK_BYTES_OVERWRITE);
 
   private final Path root;
   private final Path scratch;
@@ -33,7 +38,7 @@ public final class ClusterBenchmark {
     this.scratch = scratch;
   }
 
-  /// Measures rates, CPU time and memory.
+  /// Measures rates, CPU time, bytes written and memory.
   public List<BenchmarkResult> throughput() throws IOException, InterruptedException {
     return run(EnumSet.range(VolumeBenchmarkCase.STREAM_WRITE, VolumeBenchmarkCase.MEMORY_OF_ALL));
   }
@@ -77,7 +82,7 @@ public final class ClusterBenchmark {
   }
 
   private static Target target(VolumeBenchmarkCase row, String peer) {
-    if (AFTER_SNAPSHOT.contains(row)) {
+    if (WITHOUT_PEER_TARGET.contains(row)) {
       return new Target.None();
     }
     if (peer.equals(Mode.SECURE.title)) {
@@ -86,7 +91,7 @@ public final class ClusterBenchmark {
     return peer.equals(HdfsCluster.NAME) ? row.kind().parity() : new Target.None();
   }
 
-  /// Returns the result against an absolute time target, if the case has one.
+  /// Returns the result against an absolute target, if the case has one.
   private static Optional<BenchmarkResult> promise(VolumeBenchmarkCase row, double value) {
     return switch (row) {
       case START ->
@@ -101,6 +106,10 @@ public final class ClusterBenchmark {
           Optional.of(
               new BenchmarkResult(
                   row.title(), "once", value, " ms", new Target.AtMost(LEADER_PAUSE_MILLIS)));
+      case DISK_BYTES_FIRST_WRITE, DISK_BYTES_OVERWRITE ->
+          Optional.of(
+              new BenchmarkResult(
+                  row.title(), "once", value, " GiB", new Target.AtMost(WRITE_AMPLIFICATION)));
       default -> Optional.empty();
     };
   }

@@ -8,6 +8,7 @@ import io.lumeo.benchmarks.measurement.BenchmarkCase;
 enum VolumeBenchmarkCase implements BenchmarkCase {
   STREAM_WRITE("512 MiB streamed and flushed", Kind.THROUGHPUT, "%,.0f MiB/s"),
   STREAM_READ("512 MiB read as a stream", Kind.THROUGHPUT, "%,.0f MiB/s"),
+  STREAM_OVERWRITE("512 MiB overwritten and flushed", Kind.THROUGHPUT, "%,.0f MiB/s"),
   READ_16("4 KiB random read, depth 16", Kind.RATE, "%,.0f/s"),
   READ_1("4 KiB random read, depth 1", Kind.RATE, "%,.0f/s"),
   WRITE_16("4 KiB random write, no flush, depth 16", Kind.RATE, "%,.0f/s"),
@@ -18,6 +19,8 @@ enum VolumeBenchmarkCase implements BenchmarkCase {
       "4 KiB random write, each flushed, depth 16, just after a snapshot", Kind.RATE, "%,.0f/s"),
   AFTER_SNAPSHOT_1(
       "4 KiB random write, each flushed, depth 1, just after a snapshot", Kind.RATE, "%,.0f/s"),
+  DISK_BYTES_FIRST_WRITE("written to disk per GiB streamed, first write", Kind.ONCE, "%,.2f GiB"),
+  DISK_BYTES_OVERWRITE("written to disk per GiB streamed, overwrite", Kind.ONCE, "%,.2f GiB"),
   MEMORY_OF_DATANODE("memory of a datanode", Kind.ONCE, "%,.0f MiB"),
   MEMORY_OF_MASTER("memory of a master", Kind.ONCE, "%,.0f MiB"),
   MEMORY_OF_ALL("memory of all nodes", Kind.ONCE, "%,.0f MiB"),

@@ -71,6 +71,7 @@ final class VolumeWorkloadRunner implements ClusterBenchmarkTarget<VolumeBenchma
     return switch (row) {
       case STREAM_WRITE -> streamToNewVolume();
       case STREAM_READ -> sample(stream(FULL, "read", STREAM_BYTES));
+      case STREAM_OVERWRITE -> streamOverData();
       case READ_1 -> random(FULL, STREAM_BYTES, "randread", List.of("--iodepth=1"));
       case READ_16 -> random(FULL, STREAM_BYTES, "randread", List.of("--iodepth=16"));
       case WRITE_1 -> randomWrites(FULL, List.of("--iodepth=1", "--end_fsync=1"));
@@ -79,6 +80,8 @@ final class VolumeWorkloadRunner implements ClusterBenchmarkTarget<VolumeBenchma
       case FLUSHED_16 -> randomWrites(FULL, cluster.durableWrites(16));
       case AFTER_SNAPSHOT_1 -> writesAfterSnapshot(1);
       case AFTER_SNAPSHOT_16 -> writesAfterSnapshot(16);
+      case DISK_BYTES_FIRST_WRITE -> writeAmplification(this::streamToNewVolume);
+      case DISK_BYTES_OVERWRITE -> writeAmplification(this::streamOverData);
       case MEMORY_OF_DATANODE ->
           BenchmarkSample.of(residentMebibytes(cluster.datanodes()).getMax());
       case MEMORY_OF_MASTER -> BenchmarkSample.of(residentMebibytes(cluster.masters()).getMax());
@@ -115,6 +118,31 @@ final class VolumeWorkloadRunner implements ClusterBenchmarkTarget<VolumeBenchma
     cluster.create(volume, STREAM_BYTES);
     streamed.add(volume);
     return sample(stream(volume, "write", STREAM_BYTES));
+  }
+
+  private BenchmarkSample streamOverData() throws IOException, InterruptedException {
+    return sample(stream(FULL, "write", STREAM_BYTES));
+  }
+
+  /// Writes and flushes [#STREAM_BYTES].
+  private interface StreamLoad {
+    BenchmarkSample run() throws IOException, InterruptedException;
+  }
+
+  /// The bytes that all nodes write to their disks for each byte of the stream.
+  private BenchmarkSample writeAmplification(StreamLoad stream)
+      throws IOException, InterruptedException {
+    long before = writtenBytes();
+    stream.run();
+    return BenchmarkSample.of((writtenBytes() - before) / (double) STREAM_BYTES);
+  }
+
+  private long writtenBytes() throws IOException {
+    long total = 0;
+    for (long pid : cluster.nodes()) {
+      total += ProcessStats.writtenBytes(pid);
+    }
+    return total;
   }
 
   private String filled(String volume, long sizeBytes) throws IOException, InterruptedException {
