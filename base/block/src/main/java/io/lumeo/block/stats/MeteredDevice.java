@@ -44,6 +44,11 @@ public record MeteredDevice(BlockDevice device, IoRecorder io) implements BlockD
   }
 
   @Override
+  public void prefetch(long offset, long lengthBytes) {
+    device.prefetch(offset, lengthBytes);
+  }
+
+  @Override
   public long sizeBytes() {
     return device.sizeBytes();
   }
@@ -54,8 +59,8 @@ public record MeteredDevice(BlockDevice device, IoRecorder io) implements BlockD
   }
 
   @Override
-  public boolean isRemote() {
-    return device.isRemote();
+  public boolean hasBlockingWrites() {
+    return device.hasBlockingWrites();
   }
 
   @Override
