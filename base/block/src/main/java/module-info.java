@@ -16,5 +16,6 @@ module io.lumeo.block {
       io.lumeo.fuse,
       io.lumeo.host,
       io.lumeo.http,
-      io.lumeo.nbd;
+      io.lumeo.nbd,
+      io.lumeo.thin;
 }

@@ -26,6 +26,12 @@ final class DirectFileDevice extends DataFileDevice {
     super(file);
   }
 
+  /// Leaves out a partial page at the end, as a partition may have.
+  @Override
+  public long sizeBytes() {
+    return alignDown(file.sizeBytes());
+  }
+
   @Override
   public boolean hasBlockingWrites() {
     return true;
@@ -112,7 +118,9 @@ final class DirectFileDevice extends DataFileDevice {
           "cannot extend %s to %d bytes; specify a multiple of %d"
               .formatted(file.path(), newSizeBytes, PAGE_BYTES));
     }
-    file.extend(newSizeBytes);
+    if (newSizeBytes != sizeBytes()) {
+      file.extend(newSizeBytes);
+    }
   }
 
   private void checkWritable(long offset, long lengthBytes) throws StorageException {

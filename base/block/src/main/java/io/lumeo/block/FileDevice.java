@@ -364,12 +364,10 @@ public final class FileDevice implements BlockDevice {
   /// page, and report that as an I/O error. Other file systems ignore `O_DIRECT`, or have rules of
   /// their own.
   boolean supportsDirectWrites() throws IOException {
-    if (readOnly
-        || sizeBytes % DEVICE_ALIGNMENT_BYTES != 0
-        || (regular && !descriptor.isOnExt4OrXfs())) {
-      return false;
-    }
-    return directHandle() != null;
+    return !readOnly
+        && (!regular || descriptor.isOnExt4OrXfs())
+        && !descriptor.lacksDirectIo(DEVICE_ALIGNMENT_BYTES)
+        && directHandle() != null;
   }
 
   /// Writes whole pages from an aligned native buffer, past the page cache if the file system can.

@@ -179,6 +179,14 @@ class NativeFileHandle {
     }
   }
 
+  boolean lacksDirectIo(long alignmentBytes) {
+    try {
+      return begin() && LinuxSyscalls.lacksDirectIo(fd, alignmentBytes);
+    } finally {
+      end();
+    }
+  }
+
   int advise(long offset, long lengthBytes, int advice) {
     try {
       return begin() ? LinuxSyscalls.fadvise(fd, offset, lengthBytes, advice) : -Errno.EBADF;

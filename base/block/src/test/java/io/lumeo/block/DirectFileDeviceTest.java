@@ -90,15 +90,16 @@ class DirectFileDeviceTest extends BlockDeviceContract {
   }
 
   @Test
-  void isChosenOnlyForWritableFilesOfWholePagesOnExt4AndXfs() throws IOException {
+  void isChosenOnlyForWritableFilesOnExt4AndXfs() throws IOException {
     var path = directory.resolve("whole");
     boolean isSafe = Files.getFileStore(directory).type().matches("ext[234]|xfs");
     try (var whole = DataFileDevice.of(FileDevice.create(path, SIZE), () -> 0);
-        var odd = DataFileDevice.of(FileDevice.create(directory.resolve("odd"), 512), () -> 0);
+        var odd = DataFileDevice.of(FileDevice.create(directory.resolve("odd"), 4608), () -> 0);
         var readOnly =
             DataFileDevice.of(FileDevice.open(path, FileDevice.AccessMode.READ_ONLY), () -> 0)) {
       assertThat(whole.hasBlockingWrites()).isEqualTo(isSafe);
-      assertThat(odd.hasBlockingWrites()).isFalse();
+      assertThat(odd.hasBlockingWrites()).isEqualTo(isSafe);
+      assertThat(odd.sizeBytes()).isEqualTo(isSafe ? 4096 : 4608);
       assertThat(readOnly.hasBlockingWrites()).isFalse();
     }
   }

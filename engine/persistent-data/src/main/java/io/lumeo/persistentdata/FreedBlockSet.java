@@ -64,10 +64,10 @@ public final class FreedBlockSet {
   public long runCount() {
     long runs = 0;
     for (var bits : bitsByBitmap.values()) {
-      long carry = 0;
+      long previousBit = 0;
       for (long word : bits) {
-        runs += Long.bitCount(word & ~(word << 1 | carry));
-        carry = word >>> 63;
+        runs += Long.bitCount(word & ~(word << 1 | previousBit));
+        previousBit = word >>> 63;
       }
     }
     return runs;

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /// Commits the transactions of a pool, one at a time.
@@ -30,8 +31,8 @@ import org.jspecify.annotations.Nullable;
 /// one. Two groups then alternate, and each pays for three syncs. After a metadata commit the
 /// leader therefore waits briefly.
 ///
-/// **Flushes.** A device whose mappings are all durable needs only the data flush. Unless another
-/// caller of its group needs more, it leaves the mappings of other devices to a later commit.
+/// **Flushes.** A device whose mappings are all durable needs only the data flush. That has its own
+/// lock, so the flush neither commits the mappings of other devices nor waits for their commit.
 ///
 /// **Shortages.** A sealed transaction that cannot be written for lack of space or memory is kept,
 /// as if its commit were slow. The next commit writes it again before it seals another.
@@ -49,7 +50,11 @@ final class CommitCoordinator {
   /// `max_batch_time`.
   private static final Duration MAX_BATCH_DELAY = Duration.ofMillis(15);
 
-  /// The most runs of freed blocks that a flush discards itself. Any device may have freed them.
+  /// The most that one call discards. A file system blocks all writes to the file meanwhile.
+  private static final long DISCARD_STEP_BYTES = 64 << 20;
+
+  /// A flush discards at most this many runs of freed blocks itself, and at most one step. Any
+  /// device may have freed them.
   private static final int MAX_DISCARDS_IN_FLUSH = 16;
 
   private static final int MAX_MEMORY_RETRIES = 100;
@@ -81,6 +86,19 @@ final class CommitCoordinator {
   private volatile StorageException.@Nullable OutOfSpace abandoned;
 
   private volatile boolean dataDirty;
+
+  /// Held while the data device is flushed; comes after the commit lock. Fair, so that a caller
+  /// waits for no flush that began after the one that covers its writes.
+  private final ReentrantLock dataFlushLock = new ReentrantLock(true);
+
+  /// Written under [#dataFlushLock].
+  private volatile long dataFlushesBegun;
+
+  /// The number of the last data flush that succeeded. Guarded by [#dataFlushLock].
+  private long lastGoodDataFlush;
+
+  /// A failed data flush that no commit has handled yet. Guarded by [#dataFlushLock].
+  private @Nullable IOException dataFlushFailure;
 
   /// The log's position after the last change of the pool other than a mapping.
   private volatile long poolChangePosition;
@@ -190,11 +208,65 @@ final class CommitCoordinator {
 
   /// Makes all earlier data changes durable, and the metadata changes before `logPosition`.
   void flush(long logPosition) throws IOException {
-    boolean isCommitted = pool.log.isCommitted(Math.max(logPosition, poolChangePosition));
+    if (pool.log.isCommitted(Math.max(logPosition, poolChangePosition)) && tryFlushData()) {
+      pool.requireCommitted();
+      return;
+    }
     try {
-      makeDurable(WaitLimit.AS_CONFIGURED, isCommitted ? Purpose.FLUSH_DATA : Purpose.FLUSH_ALL);
+      makeDurable(WaitLimit.AS_CONFIGURED, Purpose.FLUSH);
     } finally {
       pool.events.deliver();
+    }
+  }
+
+  private boolean tryFlushData() {
+    try {
+      flushData();
+      return true;
+    } catch (IOException _) {
+      return false; // the next commit gets the same failure, and handles it
+    }
+  }
+
+  /// Makes the completed data writes durable. Concurrent callers share a flush. A failed one is not
+  /// repeated, because the next could succeed without the lost writes.
+  private void flushData() throws IOException {
+    long begunBefore = dataFlushesBegun;
+    dataFlushLock.lock();
+    try {
+      if (dataFlushFailure != null) {
+        throw dataFlushFailure;
+      }
+      if (lastGoodDataFlush <= begunBefore && dataDirty) {
+        flushDataLocked();
+      }
+    } finally {
+      dataFlushLock.unlock();
+    }
+  }
+
+  private void flushDataLocked() throws IOException {
+    long before = dataFlushesBegun;
+    dataFlushesBegun = before + 1;
+    dataDirty = false;
+    try {
+      pool.data.flush();
+      lastGoodDataFlush = before + 1;
+    } catch (IOException | RuntimeException | Error e) {
+      dataDirty = true;
+      dataFlushFailure = e instanceof IOException failure ? failure : null;
+      throw e;
+    }
+  }
+
+  private void onDataFlushFailureHandled(Throwable handled) {
+    dataFlushLock.lock();
+    try {
+      if (handled.equals(dataFlushFailure)) {
+        dataFlushFailure = null;
+      }
+    } finally {
+      dataFlushLock.unlock();
     }
   }
 
@@ -237,9 +309,7 @@ final class CommitCoordinator {
     /// A change of the pool, which waits until the freed blocks are reusable.
     COMMIT,
     /// A flush of a device that has new mappings.
-    FLUSH_ALL,
-    /// A flush of a device that has none.
-    FLUSH_DATA
+    FLUSH
   }
 
   boolean hasTooMuchDirtyMetadata() {
@@ -279,18 +349,14 @@ final class CommitCoordinator {
   }
 
   private void joinOrLead(Purpose purpose) throws IOException {
-    boolean needsMetadata = purpose != Purpose.FLUSH_DATA;
     var own = new GroupCommitBatch();
     while (true) {
       var joined = next.compareAndExchange(null, own);
-      if (needsMetadata) {
-        (joined == null ? own : joined).requestMetadata();
-      }
       if (joined == null) {
         lead(own, purpose);
         return;
       }
-      if (joined.join() && (joined.commitsMetadata() || !needsMetadata)) {
+      if (joined.join()) {
         return;
       }
       pool.requireCommitted(); // if nothing was lost, the retry succeeds or reports the error
@@ -302,11 +368,10 @@ final class CommitCoordinator {
     boolean durable = false;
     pool.commitLock.lock();
     try {
-      boolean waits = purpose == Purpose.COMMIT || purpose == Purpose.FLUSH_ALL;
-      awaitBatch(group, waits ? expectedCallers : 1);
+      awaitBatch(group, purpose == Purpose.PERIODIC ? 1 : expectedCallers);
       commitUnwritten();
       var start = clock.now();
-      var sealed = seal(group.decideOnMetadata());
+      var sealed = seal();
       freed = commitLocked(sealed);
       planNextBatch(group, sealed == null ? Duration.ZERO : Duration.between(start, clock.now()));
       pool.requireCommitted();
@@ -321,9 +386,10 @@ final class CommitCoordinator {
   }
 
   private void discardAndRelease(PendingDiscard freed, Purpose purpose) {
-    if (purpose == Purpose.FLUSH_ALL || purpose == Purpose.FLUSH_DATA) {
+    if (purpose == Purpose.FLUSH) {
       try {
-        if (freed.blocks().runCount() > MAX_DISCARDS_IN_FLUSH) {
+        if (freed.blocks().runCount() > MAX_DISCARDS_IN_FLUSH
+            || freed.blocks().count() * pool.dataBlockBytes > DISCARD_STEP_BYTES) {
           clock.executor().execute(() -> discardInBackground(freed));
           return;
         }
@@ -386,10 +452,7 @@ final class CommitCoordinator {
       throws IOException {
     boolean isWritten = false;
     try {
-      if (dataDirty) {
-        dataDirty = false;
-        pool.data.flush();
-      }
+      flushData();
       if (sealed != null) {
         runFirstCommitHook();
         pool.log.beginCommit(sealed.superblock(), sealedPosition);
@@ -406,9 +469,11 @@ final class CommitCoordinator {
       if (isWritten || !isShortage || !disk.isEnabled()) {
         unwritten = null;
         pool.fail(e); // no later commit contains the sealed changes
+        onDataFlushFailureHandled(e);
         throw e;
       }
       unwritten = sealed;
+      onDataFlushFailureHandled(e);
       if (e instanceof StorageException.OutOfSpace refusal) {
         throw new DiskFullException(refusal);
       }
@@ -424,15 +489,13 @@ final class CommitCoordinator {
     }
   }
 
-  private PoolMetadata.@Nullable SealedCommit seal(boolean isNeeded) throws IOException {
+  private PoolMetadata.@Nullable SealedCommit seal() throws IOException {
     pool.lock();
     try {
       pool.requireReadable();
       var metadata = pool.metadata();
       sealedPosition = pool.log.position();
-      return isNeeded && !pool.isBroken() && metadata.isChanged()
-          ? pool.runOrAbort(metadata::seal)
-          : null;
+      return !pool.isBroken() && metadata.isChanged() ? pool.runOrAbort(metadata::seal) : null;
     } finally {
       pool.unlock();
     }
@@ -475,8 +538,11 @@ final class CommitCoordinator {
   /// A failure only wastes space.
   static void discard(FreedBlockSet blocks, BlockDevice data, long blockBytes) {
     try {
-      blocks.forEachRun(
-          (begin, end) -> data.discard(begin * blockBytes, (end - begin) * blockBytes));
+      blocks.forEachRun((begin, end) -> {
+        for (long at = begin * blockBytes; at < end * blockBytes; at += DISCARD_STEP_BYTES) {
+          data.discard(at, Math.min(DISCARD_STEP_BYTES, end * blockBytes - at));
+        }
+      });
     } catch (IOException e) {
       LOG.log(
           System.Logger.Level.WARNING,

@@ -279,16 +279,18 @@ final class DataBlockAllocator {
   // Preallocation
 
   private void preallocate(Stream stream, int neededBlocks) throws IOException {
-    long blocks = lookahead(stream.recentBlocks, neededBlocks);
-    if (blocks == neededBlocks
-        || !pool.data.hasBlockingWrites()
-        || pool.options().reserveSpace()
-        || stream.window.stream().limit(neededBlocks).allMatch(this::isPreallocated)
+    if (!pool.data.hasBlockingWrites()
+        || !pool.options().punchesFreedBlocks()
+        || stream.window.stream().limit(neededBlocks).allMatch(this::isPreallocated)) {
+      return;
+    }
+    var run = firstRun(stream.window, lookahead(stream.recentBlocks, neededBlocks));
+    if (run.size() <= neededBlocks
         || pool.data.hostSpace().filter(it -> it.freeBytes() >= MIN_FREE_BYTES).isEmpty()) {
       return;
     }
     scheduleSweep();
-    var holes = freeHoles(stream.window.stream().limit(blocks).toList());
+    var holes = freeHoles(run);
     try {
       forEachRun(
           holes,
@@ -298,6 +300,19 @@ final class DataBlockAllocator {
       stream.recentBlocks = 0; // a quota; the write itself may still fit
       punch(holes);
     }
+  }
+
+  /// Returns the adjacent blocks at the start of a window. Scattered blocks would need a system
+  /// call each, and every other writer would wait for all of them.
+  private static List<Long> firstRun(ArrayDeque<Long> window, long maxBlocks) {
+    var run = new ArrayList<Long>();
+    for (long block : window) {
+      if (run.size() == maxBlocks || (!run.isEmpty() && block != run.getLast() + 1)) {
+        break;
+      }
+      run.add(block);
+    }
+    return run;
   }
 
   private boolean isPreallocated(long block) {

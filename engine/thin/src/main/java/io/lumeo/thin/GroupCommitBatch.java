@@ -11,24 +11,6 @@ final class GroupCommitBatch {
   private final CompletableFuture<Boolean> filled = new CompletableFuture<>();
   private final CompletableFuture<Boolean> durable = new CompletableFuture<>();
   private volatile int targetSize = Integer.MAX_VALUE;
-  private volatile boolean isMetadataRequested;
-  private volatile boolean commitsMetadata;
-
-  /// Asks for the metadata to be committed. That may be too late; see [#commitsMetadata].
-  void requestMetadata() {
-    isMetadataRequested = true;
-  }
-
-  /// Lets the leader decide, once, whether this commit includes the metadata.
-  boolean decideOnMetadata() {
-    commitsMetadata = isMetadataRequested;
-    return commitsMetadata;
-  }
-
-  /// Whether the commit included the metadata, instead of only flushing the data.
-  boolean commitsMetadata() {
-    return commitsMetadata;
-  }
 
   int size() {
     return size.get();

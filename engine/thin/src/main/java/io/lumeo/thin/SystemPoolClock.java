@@ -1,5 +1,6 @@
 package io.lumeo.thin;
 
+import io.lumeo.block.linux.LinuxSyscalls;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
@@ -20,9 +21,7 @@ final class SystemPoolClock implements PoolClock {
       new ScheduledThreadPoolExecutor(
           1, Thread.ofPlatform().name("lumeo-pool-clock").daemon().factory());
 
-  private final Executor actions =
-      Executors.newCachedThreadPool(
-          Thread.ofPlatform().name("lumeo-pool-action").daemon().factory());
+  private final Executor actions = Executors.newCachedThreadPool(SystemPoolClock::newActionThread);
 
   private SystemPoolClock() {
     timer.setRemoveOnCancelPolicy(true); // otherwise a canceled task retains its pool
@@ -58,6 +57,17 @@ final class SystemPoolClock implements PoolClock {
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  /// The writeback of mounted volumes depends on these threads, as on those of the NBD server.
+  private static Thread newActionThread(Runnable work) {
+    return Thread.ofPlatform()
+        .name("lumeo-pool-action")
+        .daemon()
+        .unstarted(() -> {
+          var _ = LinuxSyscalls.setIoFlusher(); // refused without privileges
+          work.run();
+        });
   }
 
   private void dispatch(Runnable action) {

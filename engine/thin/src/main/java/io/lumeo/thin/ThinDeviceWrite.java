@@ -125,14 +125,24 @@ final class ThinDeviceWrite {
   private boolean writeBatch(boolean mayAllocate) throws IOException {
     long before = position;
     long batchEnd = position + grid.lengthOfFirstBatch(position, end - position);
-    var permit = pool.admit(state, IoScheduler.Direction.WRITE, batchEnd - position);
-    try (permit) {
-      if (!tryOverwrite(batchEnd, permit) && mayAllocate) {
-        pool.throttleDirtyMetadata(permit);
+    try (var permit = admit(batchEnd)) {
+      if (tryOverwrite(batchEnd, permit) || !mayAllocate) {
+        return position > before;
+      }
+      if (!pool.hasTooMuchDirtyMetadata()) {
         writeToNewBlocks(batchEnd, permit);
+        return position > before;
       }
     }
+    pool.throttleDirtyMetadata(); // without a permit, because a full disk makes this wait long
+    try (var permit = admit(batchEnd)) {
+      writeToNewBlocks(batchEnd, permit);
+    }
     return position > before;
+  }
+
+  private IoScheduler.Permit admit(long batchEnd) {
+    return pool.admit(state, IoScheduler.Direction.WRITE, batchEnd - position);
   }
 
   /// Needs the stripes only in shared mode. Returns false, with no effect, unless all blocks are

@@ -179,12 +179,16 @@ public final class ThinPool implements Closeable {
     return scheduler != null && scheduler.hasWaitingReads(device.id);
   }
 
-  /// Waits until a job that uses the data device directly may transfer `bytes`. The job is a client
-  /// of the scheduler, like a device.
+  /// Waits until a job that uses the data device directly may transfer `bytes`. It waits only while
+  /// it competes with a device.
   public IoScheduler.Permit admitJob(Object job, long bytes) {
-    return scheduler == null
-        ? IoScheduler.Permit.NONE
-        : scheduler.acquire(job, IoScheduler.Direction.READ, bytes);
+    if (scheduler == null) {
+      return IoScheduler.Permit.NONE;
+    }
+    scheduler.recordActivity(job);
+    return scheduler.isContended()
+        ? scheduler.acquire(job, IoScheduler.Direction.READ, bytes)
+        : IoScheduler.Permit.NONE;
   }
 
   Executor executor() {
@@ -194,7 +198,7 @@ public final class ThinPool implements Closeable {
   /// Makes the earlier writes of one device durable.
   void flush(ThinDeviceState device) throws IOException {
     if (scheduler != null) {
-      scheduler.onFlush(device.id);
+      scheduler.recordActivity(device.id);
     }
     commits.flush(device.logPosition);
   }
@@ -590,14 +594,14 @@ public final class ThinPool implements Closeable {
     }
   }
 
-  /// Waits for a commit if too much metadata is dirty. Call before mapping a block.
-  ///
-  /// @param permit released before a wait, which can be long on a full disk
-  void throttleDirtyMetadata(IoScheduler.Permit permit) throws IOException {
-    if (commits.hasTooMuchDirtyMetadata()) {
-      permit.release();
-      commits.makeDurable();
-    }
+  /// Whether a write must [wait][#throttleDirtyMetadata] before it maps a block.
+  boolean hasTooMuchDirtyMetadata() {
+    return commits.hasTooMuchDirtyMetadata();
+  }
+
+  /// Waits for a commit if too much metadata is dirty.
+  void throttleDirtyMetadata() throws IOException {
+    commits.throttleDirtyMetadata();
   }
 
   /// Creates an empty thin device. Durable after the next commit.

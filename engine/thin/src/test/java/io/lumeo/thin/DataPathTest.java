@@ -100,6 +100,40 @@ class DataPathTest {
   }
 
   @Test
+  void aFlushOfOverwritesPassesTheCommitOfANeighbor() throws IOException {
+    try (var scenario = new ThinPoolFixture(64)) {
+      var database = scenario.create(0, 8);
+      var neighbor = scenario.create(1, 8);
+      database.writeThrough(0, bytes(1, BLOCK));
+      var gate = new DiskOperationGate(Operation.FLUSH);
+      scenario.metadata.inject(gate);
+      try (var commit = BackgroundTask.run(() -> neighbor.writeThrough(0, bytes(2, BLOCK)))) {
+        gate.awaitArrival();
+
+        database.writeThrough(0, bytes(3, 4096));
+
+        assertThat(scenario.data.unflushedCount()).isZero();
+        gate.open();
+        commit.join();
+      }
+    }
+  }
+
+  /// Linux reports lost writes once, so a second attempt would succeed.
+  @Test
+  void aFailedDataFlushIsNotRepeatedAndStopsThePool() throws IOException {
+    var scenario = new ThinPoolFixture(64);
+    var device = scenario.create(0, 8);
+    device.writeThrough(0, bytes(1, BLOCK));
+    scenario.data.inject(DiskFault.atNth(Operation.FLUSH, 1));
+
+    assertThatThrownBy(() -> device.writeThrough(0, bytes(2, 4096))).hasMessageContaining("FLUSH");
+
+    assertThat(scenario.pool().mode()).isEqualTo(PoolMode.READ_ONLY);
+    assertThatThrownBy(device::flush).hasMessageContaining("later writes may be lost");
+  }
+
+  @Test
   void aFlushDoesNotWaitForTheDiscardsOfManyFreedBlocks() throws IOException {
     var options = PoolOptions.DEFAULT.withCommitPeriod(TestTimeouts.HANG);
     var data = new CrashingDisk(64L * BLOCK);

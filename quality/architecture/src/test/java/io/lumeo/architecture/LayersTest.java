@@ -69,7 +69,7 @@ class LayersTest {
               entry("block", Set.of("block.linux")),
               entry("block.linux", Set.of("block")),
               entry("persistentdata", Set.of("block")),
-              entry("thin", Set.of("persistentdata", "block")),
+              entry("thin", Set.of("persistentdata", "block", "block.linux")),
               entry("storage", Set.of("block")),
               entry("commands", Set.of()),
               entry("filesystem", Set.of("commands", "block")),

@@ -60,6 +60,10 @@ public final class LinuxSyscalls {
   private static final int FS_NOCOW_FL = 0x80_0000;
   private static final long STATFS_BYTES = 120;
 
+  private static final long STATX_BYTES = 256;
+  private static final long STATX_DIO_OFFSET_ALIGN_OFFSET = 156;
+  private static final int STATX_DIOALIGN = 0x2000;
+  private static final int AT_EMPTY_PATH = 0x1000;
   private static final int RWF_DSYNC = 2;
   private static final int RWF_NOWAIT = 8;
   private static final int PR_SET_IO_FLUSHER = 57;
@@ -234,6 +238,24 @@ public final class LinuxSyscalls {
       boolean isKnown = call(find("fstatfs"), descriptor, statfs.address(), 0, 0) >= 0;
       int type = (int) statfs.get(JAVA_LONG, 0);
       return isKnown && (type == PageCacheIdentity.EXT4 || type == PageCacheIdentity.XFS);
+    }
+  }
+
+  /// Whether the kernel says that a file has no direct I/O with this alignment. Some files accept
+  /// `O_DIRECT` and buffer anyway, such as those of ext4 with `data=journal`. False before Linux
+  /// 6.1.
+  public static boolean lacksDirectIo(int descriptor, long alignmentBytes) {
+    var statx = LINKER.defaultLookup().find("statx").orElse(null);
+    try (var arena = Arena.ofConfined()) {
+      var status = arena.allocate(STATX_BYTES, Long.BYTES);
+      long path = arena.allocateFrom("").address();
+      if (statx == null
+          || call(statx, descriptor, path, AT_EMPTY_PATH, STATX_DIOALIGN, status.address()) < 0
+          || (status.get(JAVA_INT, 0) & STATX_DIOALIGN) == 0) {
+        return false;
+      }
+      int required = status.get(JAVA_INT, STATX_DIO_OFFSET_ALIGN_OFFSET);
+      return required == 0 || required > alignmentBytes;
     }
   }
 

@@ -183,6 +183,9 @@ final class ExtentStoreJournal {
 
   /// Reads a data block that [#isFullyBuffered].
   void readBuffered(long block, MemorySegment target) {
+    if (!isFullyBuffered(block)) {
+      throw new IllegalStateException("the open batch lacks pages of data block " + block);
+    }
     batches.open().overlay(ExtentStoreFileType.DATA, block * blockBytes, target);
   }
 

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 /// A disk serves requests in order, so a commit waits for the whole queue once for each of its
 /// writes. A backlog therefore waits here instead, where it delays only its own client:
 ///
-/// - A client may always have two requests in flight, so that the disk has one to continue with.
+/// - A client with no request in flight never waits. Unless the disk has plenty of work, it may
+///   also queue a second one, for the disk to continue with.
 /// - Further requests start in order, up to a limit that is the same for every client.
 /// - The limit follows the disk's latency, like the queue depth of Linux's Kyber scheduler. The
 ///   target is short while clients compete. A single client gets a longer queue, which the disk can
@@ -34,6 +35,9 @@ public final class IoScheduler {
 
   static final int SINGLE_CLIENT_FACTOR = 8;
   static final Duration CONTENTION_PERIOD = Duration.ofSeconds(2);
+
+  /// With this much in flight, the disk does not become idle between a client's requests.
+  private static final long PLENTY_BYTES = 2 << 20;
 
   private static final long INITIAL_LIMIT_BYTES = 2 << 20;
 
@@ -60,6 +64,7 @@ public final class IoScheduler {
   private int extraRequests;
 
   private int largeRequests;
+  private long inFlightBytes;
   private long idleLatencyNanos;
   private @Nullable Object lastClient;
   private long lastRequestNanos;
@@ -115,8 +120,8 @@ public final class IoScheduler {
     }
   }
 
-  /// Records that a client flushes, which needs the disk but no permit.
-  public void onFlush(Object client) {
+  /// Records that a client uses the disk without a permit, as a flush does.
+  public void recordActivity(Object client) {
     lock.lock();
     try {
       observe(client);
@@ -172,13 +177,14 @@ public final class IoScheduler {
   }
 
   private boolean fits(ClientQueue queue, Request request) {
-    return queue.inFlightRequests < MIN_DEPTH
+    return queue.inFlightRequests < (inFlightBytes < PLENTY_BYTES ? MIN_DEPTH : 1)
         || queue.inFlightBytes + request.costBytes() <= limitBytes;
   }
 
   private void start(ClientQueue queue, Request request) {
     queue.inFlightBytes += request.costBytes();
     queue.inFlightRequests++;
+    inFlightBytes += request.costBytes();
     extraRequests += queue.inFlightRequests > MIN_DEPTH ? 1 : 0;
     largeRequests += request.isLarge() ? 1 : 0;
     request.isInFlight = true;
@@ -221,6 +227,7 @@ public final class IoScheduler {
       extraRequests -= queue.inFlightRequests > MIN_DEPTH ? 1 : 0;
       largeRequests -= request.isLarge() ? 1 : 0;
       queue.inFlightRequests--;
+      inFlightBytes -= request.costBytes();
       startWaiting(queue);
       if (queue.inFlightRequests == 0) {
         queues.remove(request.client);

@@ -107,13 +107,19 @@ public final class PoolDisk implements BlockDevice {
   @Override
   public void read(long offset, MemorySegment target) throws IOException {
     requireNotLost(offset, target.byteSize());
-    io.measure(IoOperation.READ, target.byteSize(), () -> transfer(Operation.READ, offset, target, BlockDevice::read));
+    io.measure(
+        IoOperation.READ,
+        target.byteSize(),
+        () -> transfer(Operation.READ, offset, target, BlockDevice::read));
   }
 
   @Override
   public void readUncached(long offset, MemorySegment target) throws IOException {
     requireNotLost(offset, target.byteSize());
-    io.measure(IoOperation.READ, target.byteSize(), () -> transfer(Operation.READ, offset, target, BlockDevice::readUncached));
+    io.measure(
+        IoOperation.READ,
+        target.byteSize(),
+        () -> transfer(Operation.READ, offset, target, BlockDevice::readUncached));
     if (isBad(offset, target.byteSize())) {
       errors.markReadable(offset, offset + target.byteSize());
     }
@@ -127,7 +133,10 @@ public final class PoolDisk implements BlockDevice {
 
   @Override
   public void write(long offset, MemorySegment source) throws IOException {
-    io.measure(IoOperation.WRITE, source.byteSize(), () -> transfer(Operation.WRITE, offset, source, BlockDevice::write));
+    io.measure(
+        IoOperation.WRITE,
+        source.byteSize(),
+        () -> transfer(Operation.WRITE, offset, source, BlockDevice::write));
     onOverwritten(offset, source.byteSize());
   }
 

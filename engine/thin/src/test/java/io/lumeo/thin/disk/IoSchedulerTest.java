@@ -97,6 +97,16 @@ class IoSchedulerTest {
   }
 
   @Test
+  void manyStreamsQueueOneRequestEach() throws InterruptedException {
+    for (int stream = 0; stream < 8; stream++) {
+      submit("stream " + stream, 1 << 20, 8);
+    }
+    run(50);
+
+    assertThat(onDisk).hasSize(8);
+  }
+
+  @Test
   void aHungClientHoldsUpNobodyElse() throws InterruptedException {
     var hung = scheduler.acquire("hung", Direction.WRITE, IoScheduler.MAX_LIMIT_BYTES);
     submit("other", 4096, 4);
@@ -111,7 +121,7 @@ class IoSchedulerTest {
     scheduler.acquire("stream", Direction.READ, 4096).release();
     assertThat(scheduler.isContended()).isFalse();
 
-    scheduler.onFlush("database");
+    scheduler.recordActivity("database");
     assertThat(scheduler.isContended()).isTrue();
 
     nowNanos += IoScheduler.CONTENTION_PERIOD.toNanos();

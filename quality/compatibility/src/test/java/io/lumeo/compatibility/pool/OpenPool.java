@@ -1,6 +1,7 @@
 package io.lumeo.compatibility.pool;
 
 import io.lumeo.block.BlockDevice;
+import io.lumeo.block.DataFileDevice;
 import io.lumeo.block.FileDevice;
 import io.lumeo.thin.PoolClock;
 import io.lumeo.thin.PoolOptions;
@@ -35,7 +36,8 @@ public final class OpenPool implements AutoCloseable {
   public static OpenPool on(Path metadata, Path data) throws IOException {
     return new OpenPool(
         FileDevice.open(metadata, FileDevice.AccessMode.READ_WRITE),
-        FileDevice.open(data, FileDevice.AccessMode.READ_WRITE));
+        DataFileDevice.of(
+            FileDevice.open(data, FileDevice.AccessMode.READ_WRITE), System::nanoTime));
   }
 
   public static OpenPool on(BlockDevice metadata, BlockDevice data) throws IOException {
