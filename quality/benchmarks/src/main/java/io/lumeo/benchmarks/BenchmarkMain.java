@@ -5,6 +5,7 @@ import io.lumeo.benchmarks.cluster.ErasureCodingBenchmark;
 import io.lumeo.benchmarks.cluster.FairnessBenchmark;
 import io.lumeo.benchmarks.cluster.FilesBenchmark;
 import io.lumeo.benchmarks.cluster.StoreBenchmark;
+import io.lumeo.benchmarks.disk.DiskBenchmark;
 import io.lumeo.benchmarks.hosts.AgentBenchmark;
 import io.lumeo.benchmarks.hosts.DoctorBenchmark;
 import io.lumeo.benchmarks.hosts.LvmReportParsingBenchmark;
@@ -31,6 +32,7 @@ import org.openjdk.jmh.runner.RunnerException;
 public final class BenchmarkMain {
   private static final List<String> ALL =
       names(
+          "disk",
           "peers",
           "tls",
           "limits",
@@ -117,6 +119,7 @@ public final class BenchmarkMain {
   private List<BenchmarkResult> part(String name)
       throws IOException, InterruptedException, RunnerException {
     return switch (name) {
+      case "disk" -> DiskBenchmark.run(root, scratch);
       case "peers" -> new NbdServerBenchmark(lumeo, scratch).run();
       case "tls" -> NbdTlsBenchmark.run(lumeo, scratch);
       case "limits" -> IoLimitBenchmark.run(lumeo, scratch);
@@ -147,7 +150,7 @@ public final class BenchmarkMain {
       case "transfer" -> SnapshotTransferBenchmark.run(scratch);
       default ->
           throw new IllegalArgumentException(
-              ("no part '%s'; there are peers, tls, limits, flushes, mounted, store, erasure, reads, trees, snapshots, open, process, metadata, server, scale, scale-volumes,"
+              ("no part '%s'; there are disk, peers, tls, limits, flushes, mounted, store, erasure, reads, trees, snapshots, open, process, metadata, server, scale, scale-volumes,"
                       + " cluster with its parts cluster-volumes, cluster-operations, cluster-s3,"
                       + " cluster-overload, cluster-fairness, cluster-files and cluster-listing, and"
                       + " hosts with its parts digest, doctor, agent, ssh, transfer")

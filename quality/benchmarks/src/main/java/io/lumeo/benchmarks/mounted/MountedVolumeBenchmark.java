@@ -4,6 +4,7 @@ import io.lumeo.benchmarks.BenchmarkProgressLog;
 import io.lumeo.benchmarks.BenchmarkResult;
 import io.lumeo.benchmarks.BenchmarkResult.Target;
 import io.lumeo.benchmarks.BenchmarkSubprocess;
+import io.lumeo.testing.rig.LastRelease;
 import io.lumeo.testing.rig.UserModeLinuxGuest;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -29,8 +30,11 @@ public final class MountedVolumeBenchmark {
   /// The rounds together are the minute between two snapshots.
   private static final String PGBENCH_SECONDS = SMOKE ? "1" : "20";
 
-  private static final String RELEASE_COMMIT = "20870243d75a19b672af621b133065f1abc4f8d5";
-  private static final String RELEASE = "0.2.0";
+  private static final String RELEASE = LastRelease.VERSION;
+
+  /// The least share of the last release's rate, for every workload.
+  private static final double OF_RELEASE = 0.9;
+
   private static final String LOOP = "loop file";
   private static final String THROUGHPUT = "%,.0f MiB/s";
   private static final String RATE = "%,.0f/s";
@@ -45,10 +49,10 @@ public final class MountedVolumeBenchmark {
           new Workload("append", "4 KiB flushed append", RATE, Map.of()));
   private static final List<Workload> IN_GUEST =
       List.of(
-          new Workload("direct-write", "1 MiB first writes", THROUGHPUT, Map.of(RELEASE, 2.5)),
-          new Workload("scattered", "4 KiB first writes", RATE, Map.of(RELEASE, 4.0)),
-          new Workload("cached-read", "1 MiB cached reads", THROUGHPUT, Map.of(RELEASE, 2.5)),
-          new Workload("cached-random-read", "4 KiB cached reads", RATE, Map.of(RELEASE, 2.0)));
+          new Workload("direct-write", "1 MiB first writes", THROUGHPUT, Map.of()),
+          new Workload("scattered", "4 KiB first writes", RATE, Map.of()),
+          new Workload("cached-read", "1 MiB cached reads", THROUGHPUT, Map.of()),
+          new Workload("cached-random-read", "4 KiB cached reads", RATE, Map.of()));
 
   private final Path script;
   private final Machine machine;
@@ -82,10 +86,7 @@ public final class MountedVolumeBenchmark {
       throws IOException, InterruptedException {
     // PostgreSQL runs as its own user.
     Files.setPosixFilePermissions(scratch, PosixFilePermissions.fromString("rwx--x--x"));
-    var release =
-        BenchmarkSubprocess.run(
-                root.resolve("quality/rig/build-release").toString(), RELEASE_COMMIT)
-            .strip();
+    var release = LastRelease.launcher();
     var candidates =
         List.of(
             new Candidate(
@@ -188,7 +189,8 @@ public final class MountedVolumeBenchmark {
 
   private void report(Workload workload, Map<Candidate, List<Double>> rates) {
     for (var peer : candidates.subList(1, candidates.size())) {
-      var least = workload.targets.get(peer.name);
+      var least =
+          peer.name.equals(RELEASE) ? Double.valueOf(OF_RELEASE) : workload.targets.get(peer.name);
       results.add(
           BenchmarkResult.ratio(
               "%s, %s : %s".formatted(path, workload.title, peer.name),

@@ -51,7 +51,11 @@ public record BenchmarkReport(Path docs) {
             .findFirst()
             .orElse("none");
     var current = runs.stream().filter(run -> run.build().equals(build)).toList();
-    var page = new StringBuilder(INTRODUCTION).append("\nBuild: **").append(build).append("**.\n");
+    var page = new StringBuilder(INTRODUCTION);
+    runs.stream()
+        .filter(run -> run.part().equals("disk"))
+        .forEach(run -> page.append(table("A pool on a disk, with a cold cache", run)));
+    page.append("\nBuild of the charts: **").append(build).append("**.\n");
     Files.createDirectories(docs.resolve("images"));
     for (var chart : CHARTS) {
       page.append(writeChart(chart, current));
