@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param readIops completed reads per second
 /// @param writeIops completed writes and flushes per second
-/// @param latencySeconds see [IoStatRow#latencySeconds]
+/// @param latencySeconds see [IoStatRow#latencySeconds]. If clients have waited for an I/O limit,
+///   the mean includes that wait, so only a hanging request counts
 /// @param queueDepth mean requests in flight; at 1 and above the device was always busy
 public record DiskRates(
     double readIops,
@@ -27,13 +28,14 @@ public record DiskRates(
       return Optional.empty();
     }
     double readIops = Objects.requireNonNullElse(read.perSecond(), 0.0);
+    boolean isThrottled = Objects.requireNonNullElse(row.throttledRatio(), 0.0) > 0;
     return Optional.of(
         new DiskRates(
             readIops,
             Math.max(0, row.iops() - readIops),
             read.bytesPerSecond(),
             write.bytesPerSecond(),
-            row.latencySeconds(),
+            isThrottled ? row.stalledSeconds() : row.latencySeconds(),
             Math.max(row.queueDepth(), row.stalledSeconds() == null ? 0 : 1)));
   }
 

@@ -4,6 +4,7 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.IoLimits;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
+import io.lumeo.block.stats.IoRecorder;
 import io.lumeo.nbd.protocol.NbdChannel;
 import io.lumeo.nbd.protocol.NbdCommand;
 import io.lumeo.nbd.protocol.NbdError;
@@ -98,6 +99,9 @@ final class NbdRequestProcessor {
 
   /// When the request that the reader serves was received. Used by the reader only.
   private long arrivalNanos;
+
+  /// When the reader last stopped waiting for an I/O limit or a payload. Used by the reader only.
+  private long resumedNanos = System.nanoTime();
 
   /// A device operation that may block. Returns the reply payload, or null for plain success.
   private interface DeviceOperation {
@@ -302,8 +306,27 @@ final class NbdRequestProcessor {
   private void noteArrival() {
     if (arrivalNanos != requests.receivedNanos()) {
       arrivalNanos = requests.receivedNanos();
-      counters.io().markPending(arrivalNanos);
+      counters.io().markPending(pendingSinceNanos());
     }
+  }
+
+  /// A wait for an I/O limit or for the client is no stall.
+  private long pendingSinceNanos() {
+    return resumedNanos - arrivalNanos > 0 ? resumedNanos : arrivalNanos;
+  }
+
+  private void resumePending() {
+    resumedNanos = System.nanoTime();
+    counters.io().markPending(resumedNanos);
+  }
+
+  /// Receives a payload. The time that this takes is no part of the request's latency.
+  private void receive(IoRecorder.Request transfer) throws IOException {
+    counters.io().clearPending();
+    long startNanos = System.nanoTime();
+    transfer.run();
+    resumePending();
+    arrivalNanos += resumedNanos - startNanos;
   }
 
   /// Serves one request. Returns whether this thread is still the reader.
@@ -366,6 +389,7 @@ final class NbdRequestProcessor {
 
   private void awaitTurn(long delayNanos, IoLimits limits) throws IOException {
     replies.endBatch();
+    counters.io().clearPending();
     resources
         .throttle()
         .await(
@@ -376,6 +400,7 @@ final class NbdRequestProcessor {
       // Its queued writes must not trickle in after those of its successor.
       throw new EOFException("the client disconnected while its requests were throttled");
     }
+    resumePending();
     replies.beginBatch();
   }
 
@@ -507,7 +532,7 @@ final class NbdRequestProcessor {
     }
     if (requests.available() < lengthBytes) {
       replies.endBatch();
-      requests.fillPayload(lengthBytes);
+      receive(() -> requests.fillPayload(lengthBytes));
       replies.beginBatch();
     }
     var payload = requests.buffer().slice(requests.position(), lengthBytes);
@@ -558,7 +583,7 @@ final class NbdRequestProcessor {
       return true;
     }
     try {
-      requests.read(buffer, lengthBytes);
+      receive(() -> requests.read(buffer, lengthBytes));
       replies.beginBatch();
     } catch (IOException | RuntimeException | Error e) {
       releasePayload(buffer);
@@ -587,7 +612,7 @@ final class NbdRequestProcessor {
     long end = offset + lengthBytes;
     for (long at = offset; at < end; ) {
       int piece = (int) Math.min(end - at, streamBytes - at % streamBytes);
-      requests.fillPayload(piece);
+      receive(() -> requests.fillPayload(piece));
       try {
         device.write(at, requests.buffer().slice(requests.position(), piece));
       } catch (IOException | RuntimeException | Error e) {
@@ -841,10 +866,11 @@ final class NbdRequestProcessor {
       Runnable cleanup,
       DeviceOperation operation) {
     long arrived = arrivalNanos;
+    long pendingSince = pendingSinceNanos();
     Runnable work =
         () -> {
           try {
-            counters.io().markPending(arrived);
+            counters.io().markPending(pendingSince);
             perform(command, cookie, lengthBytes, arrived, operation);
           } finally {
             counters.io().clearPending();
@@ -856,7 +882,7 @@ final class NbdRequestProcessor {
     } catch (OutOfMemoryError | RejectedExecutionException _) {
       replies.endBatch();
       work.run();
-      counters.io().markPending(arrived);
+      counters.io().markPending(pendingSince);
       replies.beginBatch();
     }
   }

@@ -13,6 +13,7 @@ import io.lumeo.nbd.protocol.NbdCommand;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Objects;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
@@ -119,6 +120,29 @@ class IoThrottleTest {
       client.assertDisconnected();
     }
     assertThat(writes()).isZero();
+  }
+
+  @Test
+  void waitingForTheLimitIsNoStall() throws IOException {
+    try (var client = fixture.simple()) {
+      client.request(NbdCommand.READ, 0, 1, 0, 4096);
+      awaitThrottled();
+      assertThat(fixture.server.statistics().exports().get("disk").io().hasPending()).isFalse();
+    }
+  }
+
+  @Test
+  void waitingForAPayloadIsNoStall() throws IOException {
+    try (var client = fixture.simple()) {
+      client.request(NbdCommand.WRITE, 0, 1, 0, 4096);
+      awaitThrottled();
+      fixture.exports.limit("disk", IoLimits.NONE);
+      fixture.await(_ ->
+          Thread.getAllStackTraces().values().stream()
+              .flatMap(Arrays::stream)
+              .anyMatch(frame -> frame.getMethodName().equals("fillPayload")));
+      assertThat(fixture.server.statistics().exports().get("disk").io().hasPending()).isFalse();
+    }
   }
 
   private void awaitThrottled() {
