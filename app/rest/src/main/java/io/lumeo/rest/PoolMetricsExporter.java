@@ -112,11 +112,14 @@ record PoolMetricsExporter(PoolHandle volumes, String version) {
             one -> one.io().throttledMillis() / 1000.0));
   }
 
-  /// Writes the histograms of existing volumes that have had clients, and of the disks.
+  /// Writes the histograms of existing volumes that have had clients, and of the disks. Snapshots
+  /// have none, because every backup reads a new one.
   private void writeLatencies(OutputStream out, ThinPoolView pool, List<ThinVolume> list)
       throws IOException {
     var names = new HashMap<String, String>();
-    list.forEach(volume -> names.put(volumes.volumes().uuid(volume), volume.name()));
+    list.stream()
+        .filter(volume -> !volume.isSnapshot())
+        .forEach(volume -> names.put(volumes.volumes().uuid(volume), volume.name()));
     var sources = volumes.ioCounters().sources();
     writeLatencies(
         out,

@@ -12,8 +12,10 @@ import io.lumeo.storage.iostat.IoSample;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -52,14 +54,14 @@ final class MonitoringRoutes {
                 "GET",
                 "/metrics",
                 "Get this node's Prometheus metrics.",
-                _ -> onLoop(this::metrics))
+                _ -> onLoop(this::metrics, MonitoringRoutes::render))
             .produces(HttpBodyType.other(PROMETHEUS))
             .permitAll(),
         ApiRoute.of(
                 "GET",
                 "/api/v1/health",
                 "Get this node's health; returns 503 if it is unhealthy.",
-                _ -> onLoop(() -> health(problems())))
+                _ -> onLoop(this::problems, this::health))
             .produces(HttpBodyType.one(NodeHealth.class))
             .permitAll(),
         ApiRoute.of(
@@ -67,18 +69,23 @@ final class MonitoringRoutes {
                 "/api/v1/stats/io",
                 "Get the I/O counters of this node's volumes, disks and jobs.",
                 _ ->
-                    onLoop(() ->
-                        SnakeCaseJson.response(IoSample.of(report.ioSources(cluster, node.id())))))
+                    onLoop(
+                        () -> IoSample.of(report.ioSources(cluster, node.id())),
+                        SnakeCaseJson::response))
             .produces(HttpBodyType.one(IoSample.class)));
   }
 
-  private ApiResponse metrics() {
+  private NodeMetricsBuilder metrics() {
     var metrics = new NodeMetricsBuilder(cluster, node.id());
     report.collectMetrics(metrics);
     metrics.gauge(
         "certificate_remaining_seconds",
         "Time until the certificate of this node expires.",
         credentials.remainingValidity().toSeconds());
+    return metrics;
+  }
+
+  private static ApiResponse render(NodeMetricsBuilder metrics) {
     return ApiResponse.of(200, PROMETHEUS, metrics.text().getBytes(StandardCharsets.UTF_8));
   }
 
@@ -102,12 +109,12 @@ final class MonitoringRoutes {
         .withStatus(problems.isEmpty() ? 200 : 503);
   }
 
-  private ApiResponse onLoop(Supplier<ApiResponse> page) {
-    return CompletableFuture.supplyAsync(page, loop)
-        .completeOnTimeout(
-            health(List.of("the event loop is not responding")),
-            TIMEOUT.toMillis(),
-            TimeUnit.MILLISECONDS)
-        .join();
+  /// Collects on the event loop, but renders on the calling thread, because the loop runs all I/O.
+  private <T> ApiResponse onLoop(Supplier<T> collect, Function<T, ApiResponse> render) {
+    return CompletableFuture.supplyAsync(() -> Optional.of(collect.get()), loop)
+        .completeOnTimeout(Optional.empty(), TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+        .join()
+        .map(render)
+        .orElseGet(() -> health(List.of("the event loop is not responding")));
   }
 }
