@@ -157,7 +157,7 @@ final class HostWorker {
       var isStale = applied.get() != appliedAtInventory;
       if (isStale) {
         var began = time.nanos();
-        publish(readInventory(true), began);
+        publish(readInventory(true), began, true);
       }
       return isStale;
     } catch (StorageSystemException failure) {
@@ -207,15 +207,15 @@ final class HostWorker {
         publishFailure("cannot poll system %s: %s".formatted(host.name(), bug));
         throw bug;
       }
-      return Optional.of(publish(seen, began));
+      return Optional.of(publish(seen, began, false));
     } finally {
       polling.unlock();
     }
   }
 
-  private PollResult.Success publish(Inventory seen, long beganNanos) {
+  private PollResult.Success publish(Inventory seen, long beganNanos, boolean isRefresh) {
     var cost = Duration.ofNanos(time.nanos() - beganNanos);
-    var result = new PollResult.Success(host, time.instant(), seen, usage, cost);
+    var result = new PollResult.Success(host, time.instant(), seen, usage, cost, isRefresh);
     prefetch.then(() -> monitoring.onPoll(result));
     return result;
   }

@@ -18,11 +18,23 @@ public sealed interface PollResult {
   /// @param inventory the latest inventory, taken at `inventory.takenAt()`
   /// @param usage newer usage figures, which override the inventory's
   /// @param cost the duration of the poll
+  /// @param isRefresh whether it only shows a change, whose caller waits for it
   record Success(
-      ManagedHost host, Instant at, Inventory inventory, List<UsageSample> usage, Duration cost)
+      ManagedHost host,
+      Instant at,
+      Inventory inventory,
+      List<UsageSample> usage,
+      Duration cost,
+      boolean isRefresh)
       implements PollResult {
     public Success {
       usage = List.copyOf(usage);
+    }
+
+    /// Creates the result of a regular poll.
+    public Success(
+        ManagedHost host, Instant at, Inventory inventory, List<UsageSample> usage, Duration cost) {
+      this(host, at, inventory, usage, cost, false);
     }
   }
 

@@ -5,8 +5,9 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Buffers the polls of the current minute. It keeps the last value of a size, and the mean of an
-/// I/O figure, so that no burst is lost between two minutes. Not thread-safe.
+/// Buffers the polls of the current minute. It keeps the last value of a size, the longest stall,
+/// and the weighted mean of any other I/O figure, so that no burst is lost between two minutes. Not
+/// thread-safe.
 final class MinuteSampleBuffer {
 
   /// A minute that is over.
@@ -16,7 +17,7 @@ final class MinuteSampleBuffer {
 
   private long minute = Long.MIN_VALUE;
   private Map<SeriesKey, Double> values = new HashMap<>();
-  private final Map<SeriesKey, Integer> counts = new HashMap<>();
+  private final Map<SeriesKey, Double> weights = new HashMap<>();
 
   /// Adds a poll, and returns the previous minute if the poll starts a new one. A clock set back
   /// also starts one.
@@ -24,14 +25,16 @@ final class MinuteSampleBuffer {
     var now = minuteOf(poll.at());
     var finished = now == minute ? null : finish();
     minute = now;
-    poll.values().forEach(this::add);
+    poll.values().forEach((key, value) -> add(key, value, poll.weights().getOrDefault(key, 1.0)));
     return finished;
   }
 
-  private void add(SeriesKey key, double value) {
-    if (key.measure().isIo()) {
-      int count = counts.merge(key, 1, Integer::sum);
-      values.merge(key, value, (mean, next) -> mean + (next - mean) / count);
+  private void add(SeriesKey key, double value, double weight) {
+    if (key.measure() == SeriesMetric.STALL_TIME) {
+      values.merge(key, value, Math::max);
+    } else if (key.measure().isIo()) {
+      double total = weights.merge(key, weight, Double::sum);
+      values.merge(key, value, (mean, next) -> mean + (next - mean) * weight / total);
     } else {
       values.put(key, value);
     }
@@ -44,7 +47,7 @@ final class MinuteSampleBuffer {
     }
     var finished = new Minute(minute, values);
     values = new HashMap<>();
-    counts.clear();
+    weights.clear();
     return finished;
   }
 

@@ -25,6 +25,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -48,6 +49,7 @@ final class HostMonitor {
   private final Map<String, Deque<DiskLoadSample>> loads = new HashMap<>();
   private @Nullable IoSample counters;
   private volatile @Nullable IoStatReport ioStats;
+  private String ioProblem = "";
   private Instant countedAt = Instant.EPOCH;
   private List<CapacityUsage> capacities = List.of();
   private @Nullable Inventory inventory;
@@ -86,18 +88,25 @@ final class HostMonitor {
     capacities = CapacityUsage.of(current);
     var values = usageValues(current);
     remember(values, current.takenAt(), seen.at());
-    var problem = "";
+    var io = seen.isRefresh() ? Optional.<MetricsPoll>empty() : sampleIo(seen);
+    io.ifPresent(rates -> values.putAll(rates.values()));
+    publish(seen, ioProblem);
+    return new MetricsPoll(seen.at(), values, io.map(MetricsPoll::weights).orElse(Map.of()));
+  }
+
+  /// May wait for every node of a cluster.
+  private Optional<MetricsPoll> sampleIo(PollResult.Success seen) {
+    ioProblem = "";
     try {
-      values.putAll(rates(seen));
+      return rates(seen);
     } catch (StorageSystemException e) {
       // The rest of the poll is still valid; the problem goes into the report.
-      problem = String.valueOf(e.getMessage());
+      ioProblem = String.valueOf(e.getMessage());
       loads.clear();
       counters = null;
       ioStats = null;
+      return Optional.empty();
     }
-    publish(seen, problem);
-    return new MetricsPoll(seen.at(), values);
   }
 
   /// The usage of all pools and volumes, as values of series.
@@ -165,24 +174,24 @@ final class HostMonitor {
     return !at.isAfter(now.minus(WINDOW)) || at.isAfter(now);
   }
 
-  private Map<SeriesKey, Double> rates(PollResult.Success seen) throws StorageSystemException {
+  private Optional<MetricsPoll> rates(PollResult.Success seen) throws StorageSystemException {
     var earlier = counters;
     var elapsed = Duration.between(countedAt, seen.at());
     if (earlier != null
         && earlier.refreshSeconds() > 0
         && elapsed.abs().compareTo(PERIODIC_COUNTER_SPACING) < 0) {
-      return Map.of();
+      return Optional.empty();
     }
     var later = sampler.read(seen.host(), seen.inventory());
     counters = later;
     countedAt = seen.at();
     if (earlier == null) {
-      return Map.of();
+      return Optional.empty();
     }
     var report = IoStatCalculator.between(earlier, later, elapsed, seen.inventory(), seen.at());
     ioStats = report;
     rememberLoads(report);
-    return IoSeries.values(report, seen.inventory());
+    return Optional.of(IoSeries.of(report, seen.inventory()));
   }
 
   private void rememberLoads(IoStatReport report) {

@@ -2,6 +2,7 @@ package io.lumeo.agent.monitoring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.agent.PollResult;
 import io.lumeo.forecasts.DiskCounters;
 import io.lumeo.forecasts.SampleResolution;
 import io.lumeo.forecasts.SeriesKey;
@@ -133,6 +134,16 @@ class HostMonitorRegistryTest {
     assertThat(monitors.status("db1").orElseThrow().loads())
         .as("the reading before the failure is too old to compare with")
         .isEmpty();
+  }
+
+  @Test
+  void aRefreshReadsNoCounters() {
+    var host = HostFixture.host("db1");
+    mute = "a node hangs";
+    monitors.onPoll(
+        new PollResult.Success(
+            host.setup(), START, host.inventory(START), List.of(), Duration.ZERO, true));
+    assertThat(monitors.status("db1").orElseThrow().problem()).isEmpty();
   }
 
   @Test

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.within;
 import io.lumeo.block.stats.IoCounters;
 import io.lumeo.block.stats.OperationCounters;
 import io.lumeo.forecasts.DiskCounters;
+import io.lumeo.forecasts.DiskRates;
 import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.storage.Inventory;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
+import java.util.function.DoubleFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -107,7 +109,7 @@ class IoStatsTest {
         report(sample(reads(0, 0, 100, 20)), sample(reads(50_000, 0, 110, 30)), TEN_SECONDS);
 
     assertThat(row(report, DB).latencySeconds()).isEqualTo(30);
-    assertThat(IoSeries.values(report, inventory))
+    assertThat(IoSeries.of(report, inventory).values())
         .containsEntry(new SeriesKey("db1", DB, SeriesMetric.STALL_TIME), 30.0);
   }
 
@@ -180,7 +182,7 @@ class IoStatsTest {
         .extracting(IoStatRow::uuid)
         .contains("snap-uuid")
         .doesNotContain("gone");
-    assertThat(IoSeries.values(report, inventory).keySet())
+    assertThat(IoSeries.of(report, inventory).values().keySet())
         .extracting(SeriesKey::uuid)
         .contains(HostFixture.POOL)
         .doesNotContain("snap-uuid");
@@ -200,5 +202,45 @@ class IoStatsTest {
           .containsExactly(new OperationRates(null, 1000, null, null));
     }
     assertThat(JobIoMeter.running().sources()).noneMatch(source -> source.detail().equals(subject));
+  }
+
+  @Test
+  void ratesWeighTheirSecondsAndLatenciesTheirRequests() {
+    var report = report(sample(reads(0, 0, 100, 0)), sample(reads(500, 0, 110, 0)), TEN_SECONDS);
+
+    assertThat(IoSeries.of(report, inventory).weights())
+        .containsEntry(new SeriesKey("db1", DB, SeriesMetric.READ_IOPS), 10.0)
+        .containsEntry(new SeriesKey("db1", DB, SeriesMetric.READ_LATENCY), 500.0);
+  }
+
+  @Test
+  void aThinPoolHasTheDiskLatencyOfItsVolumeGroup() {
+    var disk =
+        new IoSource(IoSource.Kind.DISK, HostFixture.GROUP, "/dev/sda", "", reads(0, 10, 1, 0));
+    var report = report(IoSample.EMPTY, IoSample.of(List.of(disk)), TEN_SECONDS);
+
+    assertThat(IoSeries.of(report, inventory).values())
+        .containsEntry(new SeriesKey("db1", HostFixture.GROUP, SeriesMetric.DISK_LATENCY), 0.1)
+        .containsEntry(new SeriesKey("db1", HostFixture.POOL, SeriesMetric.DISK_LATENCY), 0.1);
+  }
+
+  @Test
+  void aThrottledVolumeIsSlowOnlyIfARequestHangs() {
+    var slow = new OperationRates(1.0, 4096, 2.0, null);
+    DoubleFunction<IoStatRow> throttled =
+        pending ->
+            new IoStatRow(IoSource.Kind.VOLUME, DB, "", "", "", slow, slow, null, 0.9, pending);
+
+    assertThat(throttled.apply(0).latencySeconds()).isEqualTo(2);
+    assertThat(DiskRates.of(throttled.apply(0)).orElseThrow().latencySeconds()).isNull();
+    assertThat(DiskRates.of(throttled.apply(30)).orElseThrow().latencySeconds()).isEqualTo(30);
+  }
+
+  @Test
+  void aReportIsStaleOnceTheNextIsOverdue() {
+    var report = report(IoSample.EMPTY, IoSample.EMPTY, TEN_SECONDS);
+
+    assertThat(report.isCurrent(NOW.plusSeconds(19))).isTrue();
+    assertThat(report.isCurrent(NOW.plusSeconds(20))).isFalse();
   }
 }

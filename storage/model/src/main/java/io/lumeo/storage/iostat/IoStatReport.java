@@ -1,5 +1,6 @@
 package io.lumeo.storage.iostat;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 
@@ -17,5 +18,10 @@ public record IoStatReport(
   public IoStatReport {
     rows = List.copyOf(rows);
     notes = List.copyOf(notes);
+  }
+
+  /// Whether the interval ended less than twice its length ago, so that no later one is overdue.
+  public boolean isCurrent(Instant now) {
+    return Duration.between(endedAt, now).abs().toMillis() < 2000 * intervalSeconds;
   }
 }
