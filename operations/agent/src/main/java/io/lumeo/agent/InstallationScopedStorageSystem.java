@@ -47,6 +47,11 @@ final class InstallationScopedStorageSystem extends ForwardingStorageSystem {
   }
 
   @Override
+  public Inventory lastInventory() throws StorageSystemException {
+    return scoped(system.lastInventory());
+  }
+
+  @Override
   public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
       throws StorageSystemException {
     var diagnosis = system.diagnose(advisors);

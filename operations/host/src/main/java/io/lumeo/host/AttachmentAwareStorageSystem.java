@@ -80,6 +80,11 @@ public final class AttachmentAwareStorageSystem extends ForwardingStorageSystem 
   }
 
   @Override
+  public Inventory lastInventory() throws StorageSystemException {
+    return withAttachments(system.lastInventory());
+  }
+
+  @Override
   public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
       throws StorageSystemException {
     var result = system.diagnose(advisors);

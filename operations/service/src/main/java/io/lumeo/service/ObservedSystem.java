@@ -67,6 +67,14 @@ public interface ObservedSystem {
     return reader().inventory();
   }
 
+  /// An inventory that names the volumes, from a server's last poll if there is one.
+  ///
+  /// @throws StorageSystemException if the system cannot be read
+  /// @throws IOException if a server has not polled the system yet
+  default Inventory lastInventory() throws StorageSystemException, IOException {
+    return reader().lastInventory();
+  }
+
   VolumeNameResolver names(Inventory inventory);
 
   /// The I/O between the last two polls of the agent in this process, if there is one.

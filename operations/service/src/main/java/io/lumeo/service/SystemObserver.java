@@ -23,6 +23,15 @@ public interface SystemObserver {
   /// @throws IOException if the configuration or the state database cannot be accessed
   ObservedSystem locate(String system) throws StorageSystemException, IOException;
 
+  /// Like [#locate], but a server takes the inventory from its last poll even if a fresh one is
+  /// cheap, because that would wait for a change that hangs.
+  ///
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration or the state database cannot be accessed
+  default ObservedSystem locateAsPolled(String system) throws StorageSystemException, IOException {
+    return locate(system);
+  }
+
   /// All known systems.
   ///
   /// @throws StorageSystemException if the system cannot be read or the object does not exist

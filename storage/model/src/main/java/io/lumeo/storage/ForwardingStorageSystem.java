@@ -71,6 +71,11 @@ public abstract class ForwardingStorageSystem implements StorageSystem {
   }
 
   @Override
+  public Inventory lastInventory() throws StorageSystemException {
+    return forward(target -> target.lastInventory());
+  }
+
+  @Override
   public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
       throws StorageSystemException {
     return forward(target -> target.diagnose(advisors));

@@ -59,6 +59,14 @@ public interface StorageSystem {
     return inventory();
   }
 
+  /// Like [#basicInventory], but a system with a server may answer from that server's last poll.
+  /// Such an answer does not wait for a change that hangs in a disk.
+  ///
+  /// @throws StorageSystemException if the system cannot be queried
+  default Inventory lastInventory() throws StorageSystemException {
+    return basicInventory();
+  }
+
   /// Runs the driver's own health checks. Read-only, but more expensive than [#inventory].
   ///
   /// @param advisors creates the advisor for the checked inventory

@@ -3,6 +3,9 @@ package io.lumeo.cli.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.lvm.HostFixture;
+import io.lumeo.commands.CommandResult;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.testing.ScriptedCommandRunner;
 import java.nio.file.Path;
@@ -17,16 +20,17 @@ class IoStatCommandTest {
   private final AtomicLong readings = new AtomicLong();
 
   private HostFixture lumeo() {
-    return new HostFixture(
-        directory,
-        ScriptedCommandRunner.answering(command -> {
-          if (!command.toString().contains("/proc/diskstats")) {
-            return host.run(command);
-          }
-          long reads = 100 * readings.incrementAndGet();
-          return ScriptedCommandRunner.success(
-              "8 16 sdb %d 0 %d %d 0 0 0 0 0 0 0\n".formatted(reads, 8 * reads, 5 * reads));
-        }));
+    return new HostFixture(directory, ScriptedCommandRunner.answering(this::answer));
+  }
+
+  private CommandResult answer(HostCommand command)
+      throws HostCommandException, InterruptedException {
+    if (!command.toString().contains("/proc/diskstats")) {
+      return host.run(command);
+    }
+    long reads = 100 * readings.incrementAndGet();
+    return ScriptedCommandRunner.success(
+        "8 16 sdb %d 0 %d %d 0 0 0 0 0 0 0\n".formatted(reads, 8 * reads, 5 * reads));
   }
 
   @Test
@@ -45,5 +49,20 @@ class IoStatCommandTest {
   void rejectsAnEmptyIntervalAndCount() {
     lumeo().fails(2, "at least one second", "iostat 0");
     lumeo().fails(2, "invalid count 0", "iostat 1 0");
+  }
+
+  @Test
+  void keepsMeasuringWhenTheInventoryFails() {
+    var lumeo =
+        new HostFixture(
+            directory,
+            ScriptedCommandRunner.answering(command ->
+                readings.get() > 1 && command.toString().contains("fullreport")
+                    ? ScriptedCommandRunner.success("garbage")
+                    : answer(command)));
+
+    assertThat(lumeo.ok("iostat 50 2").lines().map(line -> line.strip().replaceAll(" +", " ")))
+        .filteredOn(line -> line.startsWith("disk /dev/sdb 2"))
+        .hasSize(2);
   }
 }

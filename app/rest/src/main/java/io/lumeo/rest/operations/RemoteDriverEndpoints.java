@@ -55,6 +55,7 @@ final class RemoteDriverEndpoints implements EndpointGroup {
                     INVENTORY,
                     "returns the pools and volumes that the storage driver reports",
                     this::inventory)
+                .queryParam("polled", "boolean")
                 .paged()
                 .produces(HttpBodyType.one(InventoryPage.class)),
             ApiRoute.of(
@@ -136,7 +137,11 @@ final class RemoteDriverEndpoints implements EndpointGroup {
   /// A page has all pools, and the next volumes by name.
   private ApiResponse inventory(RequestContext call) throws StorageSystemException, IOException {
     return ApiResponse.ok(
-        driver.inventory(system(call), call.query("after").orElse(""), Paginator.limit(call)));
+        driver.inventory(
+            system(call),
+            call.query("after").orElse(""),
+            Paginator.limit(call),
+            call.flag("polled")));
   }
 
   private ApiResponse plan(RequestContext call) throws StorageSystemException, IOException {

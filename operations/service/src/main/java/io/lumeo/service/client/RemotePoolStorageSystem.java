@@ -68,16 +68,29 @@ record RemotePoolStorageSystem(
   /// This many characters fit in a request line in any encoding.
   private static final int MAX_REASON_LENGTH = 600;
 
-  /// The result is consistent unless the pool changes continuously; then each volume is
-  /// individually correct.
   @Override
   public Inventory inventory() throws StorageSystemException {
+    return inventory("");
+  }
+
+  @Override
+  public Inventory lastInventory() throws StorageSystemException {
+    try {
+      return inventory("&polled=true");
+    } catch (StorageSystemException.InvalidArgument _) {
+      return inventory(); // an older server lacks the parameter
+    }
+  }
+
+  /// The result is consistent unless the pool changes continuously; then each volume is
+  /// individually correct.
+  private Inventory inventory(String options) throws StorageSystemException {
     for (int attempt = 1; ; attempt++) {
-      var page = page("");
+      var page = page("", options);
       var first = page.system();
       var volumes = new ArrayList<>(page.volumes());
       while (page.rows().size() == PoolServerClient.PAGE_SIZE) {
-        page = page(volumes.getLast().storedName());
+        page = page(volumes.getLast().storedName(), options);
         volumes.addAll(page.volumes());
       }
       var last = page.system();
@@ -94,9 +107,14 @@ record RemotePoolStorageSystem(
     }
   }
 
-  private InventoryPage page(String after) throws StorageSystemException {
+  private InventoryPage page(String after, String options) throws StorageSystemException {
     return server.get(
-        SYSTEM + "/inventory?limit=" + PoolServerClient.PAGE_SIZE + "&after=" + encode(after),
+        SYSTEM
+            + "/inventory?limit="
+            + PoolServerClient.PAGE_SIZE
+            + "&after="
+            + encode(after)
+            + options,
         InventoryPage.class);
   }
 

@@ -40,12 +40,13 @@ public final class IoStatService {
   public IoStatService(ServiceContext context, String system)
       throws StorageSystemException, IOException {
     this.context = context;
-    this.system = context.observer().locate(system);
+    this.system = context.observer().locateAsPolled(system);
   }
 
-  /// Returns the I/O between the last two polls of the agent in this process, if there is one.
+  /// Returns the I/O between the last two polls of the agent in this process, unless there is none
+  /// or the polls have stopped.
   public Optional<IoStatReport> lastPolled() {
-    return system.polledIoStats();
+    return system.polledIoStats().filter(report -> report.isCurrent(context.now()));
   }
 
   /// Waits for the end of the next interval, and returns its I/O. The first interval begins with
@@ -71,37 +72,29 @@ public final class IoStatService {
 
   private Reading first() throws StorageSystemException, IOException {
     var host = system.configured().setup();
-    var inventory = inventory();
+    var inventory = system.lastInventory();
     var sample = sampler.read(host, inventory);
     long now = context.time().nanos();
     return new Reading(host, sample, now, inventory, now);
   }
 
+  /// Counters that were read are kept even if no new inventory can be.
   private Reading following(Reading earlier) throws StorageSystemException, IOException {
+    var sample = IoSample.EMPTY;
+    long now = context.time().nanos();
     try {
-      var sample = sampler.read(earlier.host(), earlier.inventory());
-      long now = context.time().nanos();
-      boolean isOutdated =
-          now - earlier.inventoryNanos() > INVENTORY_LIFETIME.toNanos()
-              || !volumes(earlier.sample()).containsAll(volumes(sample));
-      return isOutdated
-          ? new Reading(earlier.host(), sample, now, inventory(), now)
-          : new Reading(earlier.host(), sample, now, earlier.inventory(), earlier.inventoryNanos());
+      sample = sampler.read(earlier.host(), earlier.inventory());
+      now = context.time().nanos();
+      if (now - earlier.inventoryNanos() > INVENTORY_LIFETIME.toNanos()
+          || !volumes(earlier.sample()).containsAll(volumes(sample))) {
+        return new Reading(earlier.host(), sample, now, system.lastInventory(), now);
+      }
     } catch (StorageSystemException.Cancelled stopped) {
       throw stopped;
     } catch (StorageSystemException e) {
-      var missing = IoSample.missing(String.valueOf(e.getMessage()));
-      return new Reading(
-          earlier.host(),
-          missing,
-          context.time().nanos(),
-          earlier.inventory(),
-          earlier.inventoryNanos());
+      sample = sample.plus(IoSample.missing(String.valueOf(e.getMessage())));
     }
-  }
-
-  private Inventory inventory() throws StorageSystemException, IOException {
-    return system.read(context.requester(), (_, names) -> names.inventory());
+    return new Reading(earlier.host(), sample, now, earlier.inventory(), earlier.inventoryNanos());
   }
 
   private static Set<String> volumes(IoSample sample) {

@@ -100,7 +100,8 @@ public record RegisteredStorageSystem(
     return inventory().orElseThrow(this::notPolled);
   }
 
-  private Optional<Inventory> cachedInventory() {
+  /// The inventory of the last poll, without contacting the system.
+  Optional<Inventory> cachedInventory() {
     return switch (lastPoll.orElse(null)) {
       case PollResult.Success latest -> Optional.of(latest.inventory().withUsage(latest.usage()));
       case PollResult.Failure missed -> Optional.ofNullable(missed.last());

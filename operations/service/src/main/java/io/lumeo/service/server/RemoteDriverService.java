@@ -11,6 +11,7 @@ import io.lumeo.service.client.RemoteDriverMessages.DriverDetails;
 import io.lumeo.service.client.RemoteDriverMessages.UnfinishedPlans;
 import io.lumeo.service.client.RemoteDriverMessages.UnmodifiedExtents;
 import io.lumeo.storage.ForwardingStorageSystem;
+import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
@@ -105,11 +106,13 @@ public final class RemoteDriverService {
 
   /// Returns one page of a system's inventory. A page has all pools, and the next volumes by name.
   ///
+  /// @param isPolled whether the agent's last poll may answer
   /// @throws StorageSystemException if the pool cannot be read
   /// @throws IOException if the system is not the served pool
-  public InventoryPage inventory(String name, String after, int limit)
+  public InventoryPage inventory(String name, String after, int limit, boolean isPolled)
       throws StorageSystemException, IOException {
-    var all = system(name).inventory();
+    var polled = isPolled ? systems.served(name).cachedInventory() : Optional.<Inventory>empty();
+    var all = polled.isPresent() ? polled.get() : system(name).inventory();
 
     var page =
         all.volumes().stream()

@@ -43,6 +43,12 @@ record ServerSystemObserver(ServerServiceContext context) implements SystemObser
   }
 
   @Override
+  public ObservedSystem locateAsPolled(String system) throws IOException {
+    var member = context.systems().member(system);
+    return observe(member, member.cachedInventory().or(member::inventory));
+  }
+
+  @Override
   public List<ObservedSystem> all() {
     return context.systems().members().stream().map(this::observe).toList();
   }
@@ -91,10 +97,14 @@ record ServerSystemObserver(ServerServiceContext context) implements SystemObser
   }
 
   private ObservedSystem observe(RegisteredStorageSystem member) {
+    return observe(member, member.inventory());
+  }
+
+  private ObservedSystem observe(RegisteredStorageSystem member, Optional<Inventory> inventory) {
     var systems = context.systems();
     return new PolledSystem(
         member,
-        member.inventory(),
+        inventory,
         systems.state(member),
         systems.managed().map(AgentFacade::configuration),
         systems.managed().flatMap(agent -> agent.watch().ioStats(member.name())));
@@ -137,6 +147,11 @@ record ServerSystemObserver(ServerServiceContext context) implements SystemObser
     @Override
     public Inventory inventory() throws IOException {
       return latest.orElseThrow(member::notPolled);
+    }
+
+    @Override
+    public Inventory lastInventory() throws IOException {
+      return inventory();
     }
 
     @Override
