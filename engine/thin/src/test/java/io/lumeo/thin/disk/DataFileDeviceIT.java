@@ -1,14 +1,16 @@
-package io.lumeo.block;
+package io.lumeo.thin.disk;
 
-import static io.lumeo.block.BlockDeviceContract.randomBytes;
-import static io.lumeo.block.BlockDeviceContract.read;
+import static io.lumeo.thin.repair.ThinPoolFixture.assertHolds;
+import static io.lumeo.thin.repair.ThinPoolFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.BlockDevice;
+import io.lumeo.block.DataFileDevice;
+import io.lumeo.block.FileDevice;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.rig.SmallTmpfs;
 import java.io.IOException;
-import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -28,15 +30,14 @@ class DataFileDeviceIT {
       FileDevice.create(image, 8 << 20).close();
       var loop = run("losetup", "--find", "--show", "--sector-size=4096", image);
       try (var device = open(FileDevice.open(Path.of(loop), FileDevice.AccessMode.READ_WRITE))) {
-        var sector = randomBytes(1, 512);
-        device.write(512, MemorySegment.ofArray(sector));
+        var sector = bytes(1, 512);
+        device.write(512, sector);
         backing.fill();
 
-        assertThatThrownBy(() -> device.write(1 << 20, MemorySegment.ofArray(sector)))
-            .isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> device.write(1 << 20, sector)).isInstanceOf(IOException.class);
 
         device.flush();
-        assertThat(read(device, 512, 512)).isEqualTo(sector);
+        assertHolds(device, 512, 512, 1);
       } finally {
         run("losetup", "--detach", loop);
       }
@@ -58,14 +59,14 @@ class DataFileDeviceIT {
     run("mkfs." + type, "-q", image);
     run("mount", "-o", "loop," + options, image, mounted);
     try (var device = open(FileDevice.createForOverwrites(mounted.resolve("data"), 1 << 20))) {
-      var data = randomBytes(2, 256 << 10);
-      device.write(0, MemorySegment.ofArray(data));
+      var data = bytes(2, 256 << 10);
+      device.write(0, data);
 
       var cachedPages = run("fincore", "--noheadings", "--output=PAGES", mounted.resolve("data"));
 
       assertThat(device.hasBlockingWrites()).isEqualTo(isDirect);
       assertThat(cachedPages.equals("0")).isEqualTo(isDirect);
-      assertThat(read(device, 0, data.length)).isEqualTo(data);
+      assertHolds(device, 0, data.byteSize(), 2);
     } finally {
       run("umount", mounted);
     }
