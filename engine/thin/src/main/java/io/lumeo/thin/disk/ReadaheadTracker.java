@@ -27,6 +27,9 @@ public final class ReadaheadTracker {
     }
   }
 
+  /// Creates a tracker that knows no stream.
+  public ReadaheadTracker() {}
+
   /// Returns whether [#onRead] would start a window for this read. Takes no lock.
   public boolean isDue(long offset, long lengthBytes) {
     for (int slot = 0; slot < STREAMS; slot++) {
