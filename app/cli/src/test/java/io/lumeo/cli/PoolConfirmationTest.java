@@ -86,6 +86,7 @@ class PoolConfirmationTest {
   private static final Set<String> READING =
       Set.of(
           "doctor",
+          "iostat",
           "pool check",
           "pool dump",
           "pool list",

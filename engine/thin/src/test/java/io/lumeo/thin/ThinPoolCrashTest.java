@@ -47,7 +47,7 @@ class ThinPoolCrashTest {
   @SeededTest(seeds = SMALL_HISTORIES)
   void flushedWritesSurviveACrashAtAnyOperation(Random random) throws IOException {
     var history = new History(random, METADATA_BYTES, 128, ModelPool.PAGE, 96);
-    history.run(150, 2, 1);
+    history.run(170, 2, 1);
   }
 
   /// Mapping trees of two levels, whose leaves are split, shared and merged.
