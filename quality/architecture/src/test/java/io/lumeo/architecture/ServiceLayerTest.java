@@ -108,6 +108,7 @@ class ServiceLayerTest {
     var callers =
         callsFrom("io.lumeo.(cli|rest|service)[.].*")
             .filter(classes("SystemObserver|AlertStore|HealthChecker"))
+            .filter(call -> !call.getOriginOwner().equals(call.getTargetOwner()))
             .map(call -> call.getOriginOwner().getSimpleName());
     assertThat(callers)
         .isNotEmpty()
