@@ -12,6 +12,7 @@ import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.nbd.protocol.NbdCommand;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Objects;
@@ -137,12 +138,35 @@ class IoThrottleTest {
       client.request(NbdCommand.WRITE, 0, 1, 0, 4096);
       awaitThrottled();
       fixture.exports.limit("disk", IoLimits.NONE);
-      fixture.await(_ ->
-          Thread.getAllStackTraces().values().stream()
-              .flatMap(Arrays::stream)
-              .anyMatch(frame -> frame.getMethodName().equals("fillPayload")));
+      awaitPayloadReader();
       assertThat(fixture.server.statistics().exports().get("disk").io().hasPending()).isFalse();
     }
+  }
+
+  /// The bound follows from the order of events, so it holds on a machine of any speed.
+  @Test
+  void waitingForAPayloadIsNoPartOfTheLatency() throws IOException {
+    fixture.exports.limit("disk", IoLimits.NONE);
+    try (var client = fixture.simple()) {
+      long startNanos = System.nanoTime();
+      client.request(NbdCommand.WRITE, 0, 1, 0, 4096);
+      awaitPayloadReader();
+      long waitingSinceNanos = System.nanoTime();
+      fixture.advanceClock(Duration.ZERO);
+      long withheldNanos = System.nanoTime() - waitingSinceNanos;
+      client.send(ByteBuffer.allocate(4096).position(4096));
+      fixture.await(now -> now.exports().get("disk").io().writes().count() == 1);
+
+      assertThat(fixture.server.statistics().exports().get("disk").io().writes().micros())
+          .isLessThanOrEqualTo((System.nanoTime() - startNanos - withheldNanos) / 1000);
+    }
+  }
+
+  private void awaitPayloadReader() {
+    fixture.await(_ ->
+        Thread.getAllStackTraces().values().stream()
+            .flatMap(Arrays::stream)
+            .anyMatch(frame -> frame.getMethodName().equals("fillPayload")));
   }
 
   private void awaitThrottled() {
