@@ -195,10 +195,17 @@ public final class ApiRoute {
     return this;
   }
 
+  /// Adds a query parameter with a description for OpenAPI.
+  ///
+  /// @param type its JSON Schema type
+  public ApiRoute queryParam(String query, String type, String description) {
+    queries.put(query, Map.of("type", type, "description", description));
+    return this;
+  }
+
   /// Adds a string query parameter with a description for OpenAPI.
   public ApiRoute withQuery(String name, String description) {
-    queries.put(name, Map.of("type", "string", "description", description));
-    return this;
+    return queryParam(name, "string", description);
   }
 
   /// Adds query parameters that filter a list by these fields.

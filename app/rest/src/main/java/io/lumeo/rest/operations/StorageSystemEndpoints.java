@@ -72,7 +72,14 @@ record StorageSystemEndpoints(StorageSystemRegistry systems) implements Endpoint
                 SYSTEM + "/iostat",
                 "returns the I/O rates and latencies of pools, volumes, disks and jobs",
                 this::ioStats)
-            .queryParam("interval", "integer")
+            .queryParam(
+                "interval",
+                "integer",
+                ("Seconds to measure before responding, 1 to %d. Without it, the response is"
+                        + " immediate and covers the time between the server's last two polls, so it"
+                        + " can be one poll interval old (see endedAt and intervalSeconds). If there"
+                        + " is no recent poll, one second is measured.")
+                    .formatted(MAX_INTERVAL_SECONDS))
             .produces(HttpBodyType.one(IoStatReport.class)),
         ApiRoute.of(
                 "GET", SYSTEM + "/diagnosis", "checks a system for problems now", this::diagnose)

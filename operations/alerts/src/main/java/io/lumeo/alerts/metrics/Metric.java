@@ -87,15 +87,20 @@ public enum Metric {
   FILESYSTEM_BURN_TIME_TO_FULL_SECONDS(
       "host vg pool lv mountpoint",
       "Time until the file system is full at the current rate; +Inf for never."),
-  VOLUME_IOPS("host vg pool lv", "Operations per second on the volume."),
-  VOLUME_READ_IOPS("host vg pool lv", "Reads per second on the volume."),
-  VOLUME_WRITE_IOPS("host vg pool lv", "Writes per second on the volume."),
-  VOLUME_READ_BYTES_PER_SECOND("host vg pool lv", "Read bandwidth of the volume."),
-  VOLUME_WRITE_BYTES_PER_SECOND("host vg pool lv", "Write bandwidth of the volume."),
+  VOLUME_IOPS("host vg pool lv", "Operations per second on the volume between the last two polls."),
+  VOLUME_READ_IOPS("host vg pool lv", "Reads per second on the volume between the last two polls."),
+  VOLUME_WRITE_IOPS(
+      "host vg pool lv", "Writes per second on the volume between the last two polls."),
+  VOLUME_READ_BYTES_PER_SECOND(
+      "host vg pool lv", "Read bandwidth of the volume between the last two polls."),
+  VOLUME_WRITE_BYTES_PER_SECOND(
+      "host vg pool lv", "Write bandwidth of the volume between the last two polls."),
   VOLUME_IOPS_DROP_RATIO(
       "host vg pool lv", "Drop in IOPS of a busy volume relative to its baseline, 0 to 1."),
   VOLUME_LATENCY_SECONDS(
-      "host vg pool lv", "Mean latency of the volume, or the wait of a request that hangs."),
+      "host vg pool lv",
+      "Mean latency of the volume between the last two polls, or the wait of a request that"
+          + " hangs."),
   POLICY_LAST_SUCCESS_TIMESTAMP_SECONDS(
       "host policy", "Time of the policy's last fully successful run."),
   POLICY_OVERDUE(
