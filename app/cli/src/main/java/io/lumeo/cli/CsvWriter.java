@@ -21,10 +21,15 @@ final class CsvWriter {
 
   /// Returns the CSV text, which is empty for an empty list.
   static String write(@Nullable Object tree) {
+    return write(tree, true);
+  }
+
+  /// Like [#write(Object)], but can leave out the header.
+  static String write(@Nullable Object tree, boolean withHeader) {
     var rows = rows(tree).stream().map(CsvWriter::flat).toList();
     var columns = columns(rows);
     var text = new StringBuilder();
-    if (!rows.isEmpty()) {
+    if (withHeader && !rows.isEmpty()) {
       text.append(line(columns));
     }
     for (var row : rows) {

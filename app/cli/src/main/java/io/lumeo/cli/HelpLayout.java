@@ -25,7 +25,8 @@ public final class HelpLayout {
   /// The commands that `lumeo --help` lists, which must fit on a screen of 80 by 24 characters.
   private static final Topic EVERYDAY =
       new Topic(
-          "Everyday commands", "up volume snapshot backup policy trash pool doctor login cluster");
+          "Everyday commands",
+          "up volume snapshot backup policy trash pool doctor iostat login cluster");
 
   private static final List<Topic> TOPICS =
       List.of(

@@ -28,6 +28,7 @@ public final class ResultPrinter {
 
   private final PrintWriter out;
   private final OutputFormat format;
+  private boolean hasCsvHeader;
 
   public ResultPrinter(PrintWriter out, OutputFormat format) {
     this.out = out;
@@ -195,6 +196,20 @@ public final class ResultPrinter {
       humanReadable.run();
       out.flush();
     }
+  }
+
+  /// Like [#document], for one of a series. As CSV, the series is one table with one header.
+  ///
+  /// @param csvRows must have the same fields throughout the series
+  public void nextDocument(
+      Object document, List<Map<String, @Nullable Object>> csvRows, Runnable humanReadable) {
+    if (format != OutputFormat.CSV) {
+      document(document, humanReadable);
+      return;
+    }
+    out.print(sanitize(CsvWriter.write(csvRows, !hasCsvHeader)));
+    out.flush();
+    hasCsvHeader |= !csvRows.isEmpty();
   }
 
   /// Prints one sanitized line.

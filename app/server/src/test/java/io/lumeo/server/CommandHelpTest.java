@@ -34,6 +34,7 @@ class CommandHelpTest {
     assertThat(output("--help").lines())
         .hasSizeLessThan(24)
         .allSatisfy(line -> assertThat(line).hasSizeLessThanOrEqualTo(80))
+        .anyMatch(line -> line.startsWith("  iostat "))
         .anyMatch(line -> line.contains("lumeo help all"));
   }
 

@@ -56,6 +56,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -366,7 +367,15 @@ public final class PoolStorageSystem implements StorageSystem {
   @Override
   public List<String> checksums(String volume, List<VolumeRange> ranges, int unitBytes)
       throws StorageSystemException {
-    return withDevice(volume, "read", device -> DataChecksums.read(device, ranges, unitBytes));
+    return checksums(volume, ranges, unitBytes, _ -> {});
+  }
+
+  @Override
+  public List<String> checksums(
+      String volume, List<VolumeRange> ranges, int unitBytes, LongConsumer onRead)
+      throws StorageSystemException {
+    return withDevice(
+        volume, "read", device -> DataChecksums.read(device, ranges, unitBytes, onRead));
   }
 
   @Override

@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// Base class for decorators: delegates every call to another [StorageSystem].
@@ -178,6 +179,13 @@ public abstract class ForwardingStorageSystem implements StorageSystem {
   public List<String> checksums(String volume, List<VolumeRange> ranges, int unitBytes)
       throws StorageSystemException {
     return forward(target -> target.checksums(volume, ranges, unitBytes));
+  }
+
+  @Override
+  public List<String> checksums(
+      String volume, List<VolumeRange> ranges, int unitBytes, LongConsumer onRead)
+      throws StorageSystemException {
+    return forward(target -> target.checksums(volume, ranges, unitBytes, onRead));
   }
 
   @Override

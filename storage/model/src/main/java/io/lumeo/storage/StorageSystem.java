@@ -26,6 +26,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -259,6 +260,18 @@ public interface StorageSystem {
       throws StorageSystemException {
     throw new StorageSystemException.Unsupported(
         "%s cannot compute the checksums of a volume".formatted(name()));
+  }
+
+  /// Like [#checksums(String, List, int)], and passes the number of bytes read to `onRead`: for
+  /// each unit if the driver can, and otherwise at the end.
+  ///
+  /// @throws StorageSystemException if the volume cannot be accessed
+  default List<String> checksums(
+      String volume, List<VolumeRange> ranges, int unitBytes, LongConsumer onRead)
+      throws StorageSystemException {
+    var checksums = checksums(volume, ranges, unitBytes);
+    onRead.accept(VolumeRange.totalBytes(ranges));
+    return checksums;
   }
 
   /// Rewrites damaged sectors in place, for all volumes and snapshots that share them. Durable on

@@ -1,6 +1,5 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.block.StorageException;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.DurationConverter;
 import io.lumeo.cli.ExitCode;
@@ -9,12 +8,15 @@ import io.lumeo.service.monitoring.IoStatService;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.TypeConversionException;
 
@@ -26,8 +28,11 @@ import picocli.CommandLine.TypeConversionException;
       "Every report covers its own interval, never the time since a start. R, W and F are reads,"
           + " writes and flushes. WAIT is the mean latency, and P99 an upper bound of the 99th"
           + " percentile. LIMIT is the share of the time spent waiting for an I/O limit. STALL is"
-          + " how long a request has been hanging. '-' means that there was no such request, and"
-          + " 'n/a' that the figure is not known."
+          + " how long a request has been hanging. '-' means none: no such request, no wait for a"
+          + " limit, or no stall. 'n/a' means that the figure is not known.",
+      "",
+      "Volumes and jobs are listed while they have I/O, the busiest first. An idle volume is listed"
+          + " only if a client has it open; that can take a minute or two to show."
     })
 final class IoStatCommand implements Callable<Integer> {
   private final CliSession session;
@@ -47,8 +52,15 @@ final class IoStatCommand implements Callable<Integer> {
       index = "1",
       arity = "0..1",
       paramLabel = "COUNT",
+      converter = CountConverter.class,
       description = "Number of reports (default: until interrupted).")
   private @Nullable Long count;
+
+  @Option(
+      names = "--volume",
+      paramLabel = "NAME",
+      description = "Hide all volumes but this one; repeatable.")
+  private List<String> volumes = new ArrayList<>();
 
   IoStatCommand(CliSession session) {
     this.session = session;
@@ -57,17 +69,14 @@ final class IoStatCommand implements Callable<Integer> {
   @Override
   public Integer call() throws StorageSystemException, IOException {
     long reports = Objects.requireNonNullElse(count, interval == null ? 1L : Long.MAX_VALUE);
-    if (reports < 1) {
-      throw new StorageException.InvalidArgument(
-          "invalid count %d: must be at least 1".formatted(reports));
-    }
     var service = new IoStatService(session.context(options), "");
-    var printer = session.printer(options);
-    var formatter = new IoStatFormatter(printer);
+    for (var volume : volumes) {
+      service.selectVolume(volume);
+    }
+    var formatter = new IoStatFormatter(session.printer(options));
     // The output fails when the reader of a pipe has gone.
     for (long i = 0; i < reports && !session.console().out().checkError(); i++) {
-      var report = service.next(Objects.requireNonNullElse(interval, Duration.ofSeconds(1)));
-      printer.document(report, () -> formatter.print(report));
+      formatter.print(service.next(Objects.requireNonNullElse(interval, Duration.ofSeconds(1))));
     }
     return ExitCode.OK.code();
   }
@@ -76,11 +85,36 @@ final class IoStatCommand implements Callable<Integer> {
   static final class IntervalConverter implements ITypeConverter<Duration> {
     @Override
     public Duration convert(String text) {
-      var interval = new DurationConverter().convert(text.matches("\\d+") ? text + "s" : text);
+      var interval = parse(text);
       if (interval.isZero()) {
         throw new TypeConversionException("the interval must be at least one second");
       }
       return interval;
+    }
+
+    private static Duration parse(String text) {
+      try {
+        return new DurationConverter().convert(text.matches("\\d+") ? text + "s" : text);
+      } catch (TypeConversionException _) {
+        throw new TypeConversionException(
+            ("'%s' is not whole seconds or a duration such as 5m; to select a volume, use"
+                    + " --volume NAME")
+                .formatted(text));
+      }
+    }
+  }
+
+  /// Parses a positive number of reports.
+  static final class CountConverter implements ITypeConverter<Long> {
+    @Override
+    public Long convert(String text) {
+      if (!text.matches("0*[1-9]\\d{0,17}")) {
+        throw new TypeConversionException(
+            ("'%s' is not a number of reports; specify 1 or more, or omit it to run until"
+                    + " interrupted")
+                .formatted(text));
+      }
+      return Long.valueOf(text);
     }
   }
 }

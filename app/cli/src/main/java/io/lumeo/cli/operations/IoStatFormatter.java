@@ -2,17 +2,22 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.cli.ResultPrinter;
 import io.lumeo.cli.ResultPrinter.Column;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.iostat.IoStatReport;
 import io.lumeo.storage.iostat.IoStatRow;
 import io.lumeo.storage.iostat.OperationRates;
+import java.time.temporal.ChronoUnit;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Prints consecutive I/O reports as tables. A note is printed when it first applies.
+/// Prints consecutive I/O reports in any format. Below a table, a note is printed when it first
+/// applies.
 final class IoStatFormatter {
   private static final String UNKNOWN = "n/a";
   private static final String NONE = "-";
@@ -44,10 +49,30 @@ final class IoStatFormatter {
   }
 
   void print(IoStatReport report) {
+    var csvRows = report.rows().stream().map(row -> csvRow(report, row)).toList();
+    printer.nextDocument(report, csvRows, () -> printTable(report));
+  }
+
+  /// Unknown rates have empty cells, so that all reports have the same columns.
+  private static Map<String, @Nullable Object> csvRow(IoStatReport report, IoStatRow row) {
+    var cells = new LinkedHashMap<String, @Nullable Object>();
+    cells.put("endedAt", JsonRecordMapper.toTree(report.endedAt()));
+    cells.put("intervalSeconds", report.intervalSeconds());
+    cells.putAll(JsonRecordMapper.fields(row));
+    var unknown = new LinkedHashMap<String, @Nullable Object>();
+    for (var figure : OperationRates.class.getRecordComponents()) {
+      unknown.put(figure.getName(), null);
+    }
+    List.of("read", "write", "flush").forEach(operation -> cells.putIfAbsent(operation, unknown));
+    return cells;
+  }
+
+  private void printTable(IoStatReport report) {
     var known = printedNotes;
     if (known != null) {
       printer.line("");
     }
+    printer.line(report.endedAt().truncatedTo(ChronoUnit.SECONDS).toString());
     printer.table(report.rows(), COLUMNS);
     report.notes().stream()
         .filter(note -> known == null || !known.contains(note))

@@ -48,7 +48,18 @@ class IoStatCommandTest {
   @Test
   void rejectsAnEmptyIntervalAndCount() {
     lumeo().fails(2, "at least one second", "iostat 0");
-    lumeo().fails(2, "invalid count 0", "iostat 1 0");
+    lumeo().fails(2, "'0' is not a number of reports", "iostat 1 0");
+  }
+
+  @Test
+  void rejectsAnUnknownVolume() {
+    lumeo().fails(3, "did you mean home?", "iostat --volume hone");
+  }
+
+  @Test
+  void saysWhatItExpectsInsteadOfAWord() {
+    lumeo().fails(2, "to select a volume, use --volume NAME", "iostat busy");
+    lumeo().fails(2, "'x' is not a number of reports", "iostat 1 x");
   }
 
   @Test

@@ -16,6 +16,34 @@ import org.junit.jupiter.api.Test;
 
 class IoStatFormatterTest {
   @Test
+  void csvHasOneHeaderTheTimeAndTheSameColumnsWhateverIsKnown() {
+    var text = new StringWriter();
+    var formatter = new IoStatFormatter(new ResultPrinter(new PrintWriter(text), OutputFormat.CSV));
+    var rates = new OperationRates(2.0, 8192, 0.5, null);
+    var unknown =
+        new IoStatRow(IoSource.Kind.POOL, "p", "p", "pool", "", null, null, null, null, null);
+    var known =
+        new IoStatRow(IoSource.Kind.POOL, "p", "p", "pool", "", rates, null, null, null, 3.0);
+
+    for (var rows : List.of(List.<IoStatRow>of(), List.of(unknown), List.of(known))) {
+      formatter.print(new IoStatReport("here", Instant.EPOCH, 1, rows, List.of()));
+    }
+
+    assertThat(text.toString().lines())
+        .satisfiesExactly(
+            header ->
+                assertThat(header)
+                    .startsWith(
+                        "endedAt,intervalSeconds,kind,uuid,poolUuid,name,detail,read.perSecond,"),
+            row ->
+                assertThat(row).isEqualTo("1970-01-01T00:00:00Z,1.0,pool,p,p,pool,,,,,,,,,,,,,,,"),
+            row ->
+                assertThat(row)
+                    .isEqualTo(
+                        "1970-01-01T00:00:00Z,1.0,pool,p,p,pool,,2.0,8192.0,0.5,,,,,,,,,,,3.0"));
+  }
+
+  @Test
   void tellsIdleFromUnknownAndPrintsEachNoteOnce() {
     var busy = new OperationRates(1200.0, 4 << 20, 0.000_042, 0.0025);
     var rare = new OperationRates(0.2, 0, 1.5, null);
@@ -38,6 +66,7 @@ class IoStatFormatterTest {
     formatter.print(report);
 
     assertThat(text.toString()).containsOnlyOnce("note: node-2 is down");
+    assertThat(text.toString().lines()).filteredOn("1970-01-01T00:00:00Z"::equals).hasSize(2);
     assertThat(text.toString().lines().map(line -> line.strip().replaceAll(" +", " ")))
         .contains(
             "pool n/a n/a n/a n/a n/a n/a n/a n/a n/a n/a n/a - -",

@@ -189,6 +189,26 @@ class IoStatsTest {
   }
 
   @Test
+  void aSnapshotIsNamedAfterItsVolume() {
+    var sample = IoSample.of(List.of(IoSource.ofVolume("snap-uuid", reads(10, 0, 1, 0))));
+
+    assertThat(row(report(IoSample.EMPTY, sample, TEN_SECONDS), "snap-uuid").name())
+        .endsWith("/db@snap");
+  }
+
+  @Test
+  void disksKeepTheirPlacesWhicheverIsBusier() {
+    var disks =
+        List.of(
+            new IoSource(IoSource.Kind.DISK, HostFixture.POOL, "metadata", "", reads(9, 0, 1, 5)),
+            new IoSource(IoSource.Kind.DISK, HostFixture.POOL, "data", "", reads(1, 0, 1, 0)));
+
+    assertThat(report(IoSample.EMPTY, IoSample.of(disks), TEN_SECONDS).rows())
+        .extracting(IoStatRow::name)
+        .containsSequence("data", "metadata");
+  }
+
+  @Test
   void aJobIsListedWhileItRuns() throws StorageSystemException {
     var sampler = new IoSampler((_, _) -> Map.of());
     var subject = UUID.randomUUID().toString();

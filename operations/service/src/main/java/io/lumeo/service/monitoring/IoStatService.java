@@ -10,8 +10,10 @@ import io.lumeo.storage.iostat.IoSample;
 import io.lumeo.storage.iostat.IoSource;
 import io.lumeo.storage.iostat.IoStatCalculator;
 import io.lumeo.storage.iostat.IoStatReport;
+import io.lumeo.storage.iostat.IoStatRow;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -27,6 +29,9 @@ public final class IoStatService {
   private final IoSampler sampler = new IoSampler();
   private @Nullable Reading last;
 
+  /// The UUIDs of the volumes to report; empty for all.
+  private final Set<String> selected = new HashSet<>();
+
   /// @param nanos when the counters were read, by the monotonic clock
   /// @param inventoryNanos the same for the inventory
   private record Reading(
@@ -41,6 +46,15 @@ public final class IoStatService {
       throws StorageSystemException, IOException {
     this.context = context;
     this.system = context.observer().locateAsPolled(system);
+  }
+
+  /// Restricts the volume rows of [#next] to this volume or snapshot, and others that are selected.
+  /// The rows of pools, disks and jobs stay as they are.
+  ///
+  /// @throws StorageSystemException if the name is unknown or ambiguous
+  /// @throws IOException if a server has not polled the system yet
+  public void selectVolume(String name) throws StorageSystemException, IOException {
+    selected.add(system.names(system.lastInventory()).volumeOrSnapshot(name).uuid());
   }
 
   /// Returns the I/O between the last two polls of the agent in this process, unless there is none
@@ -62,12 +76,20 @@ public final class IoStatService {
     awaitEnd(earlier, refresh.compareTo(interval) > 0 ? refresh : interval);
     var later = following(earlier);
     last = later;
-    return IoStatCalculator.between(
-        earlier.sample(),
-        later.sample(),
-        Duration.ofNanos(later.nanos() - earlier.nanos()),
-        later.inventory(),
-        context.now());
+    var report =
+        IoStatCalculator.between(
+            earlier.sample(),
+            later.sample(),
+            Duration.ofNanos(later.nanos() - earlier.nanos()),
+            later.inventory(),
+            context.now());
+    return report.withRows(report.rows().stream().filter(this::isSelected).toList());
+  }
+
+  private boolean isSelected(IoStatRow row) {
+    return row.kind() != IoSource.Kind.VOLUME
+        || selected.isEmpty()
+        || selected.contains(row.uuid());
   }
 
   private Reading first() throws StorageSystemException, IOException {

@@ -18,6 +18,7 @@ import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.DataRepair;
 import io.lumeo.storage.content.MappedRange;
 import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.iostat.JobIoMeter;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanOutcome;
@@ -76,7 +77,7 @@ public final class RemoteDriverService {
     return new RemoteDriverMessages.MappingPage(mappings, page.equals(range) ? null : page.end());
   }
 
-  /// The checksums of a volume's data on the disk.
+  /// The checksums of a volume's data on the disk. The reading counts as a scrub of the pool.
   ///
   /// @throws StorageSystemException if the volume cannot be accessed
   /// @throws IOException if the system is not the served pool
@@ -84,7 +85,9 @@ public final class RemoteDriverService {
       String name, String uuid, RemoteDriverMessages.ChecksumRequest request)
       throws StorageSystemException, IOException {
     return new RemoteDriverMessages.ChecksumList(
-        system(name).checksums(uuid, request.ranges(), request.unitBytes()));
+        scrubMeter(name)
+            .meter(system(name))
+            .checksums(uuid, request.ranges(), request.unitBytes()));
   }
 
   /// Rewrites damaged sectors of a volume.
@@ -111,8 +114,7 @@ public final class RemoteDriverService {
   /// @throws IOException if the system is not the served pool
   public InventoryPage inventory(String name, String after, int limit, boolean isPolled)
       throws StorageSystemException, IOException {
-    var polled = isPolled ? systems.served(name).cachedInventory() : Optional.<Inventory>empty();
-    var all = polled.isPresent() ? polled.get() : system(name).inventory();
+    var all = isPolled ? lastInventory(name) : system(name).inventory();
 
     var page =
         all.volumes().stream()
@@ -189,6 +191,17 @@ public final class RemoteDriverService {
     } finally {
       context.refresh(system.name());
     }
+  }
+
+  /// Its subject differs from that of this server's own scrubs, which may run at the same time.
+  private JobIoMeter scrubMeter(String name) throws StorageSystemException, IOException {
+    var pool = lastInventory(name).pools().getFirst();
+    return JobIoMeter.shared(pool.uuid(), "scrub", pool.name() + " (command)");
+  }
+
+  private Inventory lastInventory(String name) throws StorageSystemException, IOException {
+    var polled = systems.served(name).cachedInventory();
+    return polled.isPresent() ? polled.get() : system(name).inventory();
   }
 
   private Plan cachedPlan(String id) throws StorageSystemException {

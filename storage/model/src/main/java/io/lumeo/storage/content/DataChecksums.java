@@ -9,6 +9,7 @@ import java.io.InterruptedIOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
 
 /// Computes the checksums that a scrub compares: SHA-256 in hexadecimal, or [#UNREADABLE].
@@ -37,10 +38,21 @@ public final class DataChecksums {
   /// @throws InterruptedIOException if the thread is interrupted
   public static List<String> read(BlockDevice device, List<VolumeRange> ranges, int unitBytes)
       throws StorageException, InterruptedIOException {
+    return read(device, ranges, unitBytes, _ -> {});
+  }
+
+  /// Like [#read(BlockDevice, List, int)], and passes the length of each finished unit to `onRead`.
+  ///
+  /// @throws StorageException if the device as a whole is unusable
+  /// @throws InterruptedIOException if the thread is interrupted
+  public static List<String> read(
+      BlockDevice device, List<VolumeRange> ranges, int unitBytes, LongConsumer onRead)
+      throws StorageException, InterruptedIOException {
     var checksums = new ArrayList<String>();
     try (var reader = new UncachedChecksumReader(device, ranges)) {
       for (var unit : units(ranges, unitBytes)) {
         checksums.add(reader.checksum(unit));
+        onRead.accept(unit.lengthBytes());
       }
     } catch (StorageSystemException.Cancelled _) {
       throw new InterruptedIOException("the scrub was interrupted");

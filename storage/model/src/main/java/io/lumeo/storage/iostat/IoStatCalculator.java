@@ -4,6 +4,7 @@ import io.lumeo.block.stats.IoCounters;
 import io.lumeo.block.stats.IoOperation;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -22,14 +23,20 @@ import java.util.stream.Stream;
 /// count within that interval. Volumes that the inventory lacks are left out, and so are idle ones
 /// that nobody has open, and idle jobs.
 public final class IoStatCalculator {
+  private static final Comparator<IoStatRow> BUSIEST_FIRST =
+      Comparator.comparing((IoStatRow row) -> row.stalledSeconds() == null)
+          .thenComparing(Comparator.comparingDouble(IoStatRow::bytesPerSecond).reversed());
+
+  /// Disks keep their places from one report to the next.
   private static final Comparator<IoStatRow> ORDER =
       Comparator.comparing(IoStatRow::kind)
-          .thenComparing(row -> row.stalledSeconds() == null)
-          .thenComparing(Comparator.comparingDouble(IoStatRow::bytesPerSecond).reversed())
+          .thenComparing((one, other) ->
+              one.kind() == IoSource.Kind.DISK ? 0 : BUSIEST_FIRST.compare(one, other))
           .thenComparing(IoStatRow::detail)
           .thenComparing(IoStatRow::name);
 
   private final Inventory inventory;
+  private final VolumeNameResolver names;
   private final boolean isComplete;
 
   /// Empty values are sources whose load is not known.
@@ -48,6 +55,7 @@ public final class IoStatCalculator {
   private IoStatCalculator(Inventory inventory, boolean isComplete) {
     this.isComplete = isComplete;
     this.inventory = inventory;
+    this.names = new VolumeNameResolver(inventory);
   }
 
   /// Returns the report of the interval between two samples.
@@ -93,7 +101,7 @@ public final class IoStatCalculator {
       var key = Key.of(IoSource.Kind.VOLUME, volume.uuid());
       if (volume.pool().equals(pool.uuid()) && loads.containsKey(key)) {
         var row =
-            row(key, pool, inventory.nameOf(volume), loads.getOrDefault(key, Optional.empty()));
+            row(key, pool, names.pathWithPool(volume), loads.getOrDefault(key, Optional.empty()));
         if (volume.open() || !row.isIdle()) {
           rows.add(row);
         }

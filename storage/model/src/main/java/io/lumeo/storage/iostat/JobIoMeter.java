@@ -9,6 +9,7 @@ import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
@@ -17,6 +18,7 @@ import java.util.concurrent.atomic.LongAdder;
 /// meters of a process are listed until they are closed. Thread-safe.
 public final class JobIoMeter implements AutoCloseable {
   private static final Set<JobIoMeter> RUNNING = ConcurrentHashMap.newKeySet();
+  private static final Map<List<String>, JobIoMeter> SHARED = new ConcurrentHashMap<>();
 
   private final String pool;
   private final String type;
@@ -40,6 +42,13 @@ public final class JobIoMeter implements AutoCloseable {
     var meter = new JobIoMeter(pool, type, subject);
     RUNNING.add(meter);
     return meter;
+  }
+
+  /// Like [#start], for the requests of jobs that run in other processes, whose end is not known.
+  /// Equal arguments yield the same meter, which must not be closed; reports omit it while it is
+  /// idle.
+  public static JobIoMeter shared(String pool, String type, String subject) {
+    return SHARED.computeIfAbsent(List.of(pool, type, subject), _ -> start(pool, type, subject));
   }
 
   /// Returns the counters of the jobs that run in this process, on any pool.
@@ -86,9 +95,7 @@ public final class JobIoMeter implements AutoCloseable {
     @Override
     public List<String> checksums(String volume, List<VolumeRange> ranges, int unitBytes)
         throws StorageSystemException {
-      var checksums = system.checksums(volume, ranges, unitBytes);
-      addRead(VolumeRange.totalBytes(ranges));
-      return checksums;
+      return system.checksums(volume, ranges, unitBytes, JobIoMeter.this::addRead);
     }
   }
 
