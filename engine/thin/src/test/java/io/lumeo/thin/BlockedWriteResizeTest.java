@@ -103,7 +103,7 @@ class BlockedWriteResizeTest {
       device.write(BLOCK, bytes(3, BLOCK));
       fill(scenario, 7);
       whileWaiting(scenario, device, 0, 2 * BLOCK, () -> device.shrink(BLOCK + BLOCK / 2));
-      assertHolds(device, 0, BLOCK, 2);
+      assertHolds(device, 0, BLOCK, 0);
       assertHolds(device, BLOCK, BLOCK / 2, 3);
       scenario.pool().changeSettings(DEVICE, state -> state.sizeBytes = 2L * BLOCK);
       assertHolds(device, BLOCK + BLOCK / 2, BLOCK / 2, 0);
