@@ -261,7 +261,8 @@ class PoolHealthIT {
             lumeo("pool extend --data +1M");
             return notifications.toString().contains("LatencyHigh");
           });
-      assertThat(server.api.metrics()).containsPattern("lumeo_volume_write_iops.*lv=\"slow\"");
+      assertThat(server.api.metrics())
+          .contains("lumeo_export_request_duration_seconds_count{export=\"slow\",op=\"write\"");
     }
   }
 
