@@ -11,6 +11,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -54,10 +55,10 @@ final class DataBlockAllocator {
   private final Map<ThinDeviceState, List<Stream>> streams = new HashMap<>();
 
   private final Stream scattered = new Stream();
-  private TreeSet<Long> newer = new TreeSet<>();
+  private NavigableSet<Long> newer = new TreeSet<>();
 
   /// The preallocated blocks that were already unused at the last sweep.
-  private TreeSet<Long> older = new TreeSet<>();
+  private NavigableSet<Long> older = new TreeSet<>();
 
   private boolean isSweepScheduled;
 
@@ -319,7 +320,7 @@ final class DataBlockAllocator {
     return newer.contains(block) || older.contains(block);
   }
 
-  private TreeSet<Long> freeHoles(List<Long> blocks) throws IOException {
+  private NavigableSet<Long> freeHoles(List<Long> blocks) throws IOException {
     var holes = new TreeSet<Long>();
     pool.lock();
     try {
@@ -362,7 +363,7 @@ final class DataBlockAllocator {
   }
 
   /// Punches out free blocks, and empties the set. A failure only wastes space.
-  private void punch(TreeSet<Long> blocks) {
+  private void punch(NavigableSet<Long> blocks) {
     try {
       if (!pool.options().reserveSpace() && pool.mode() != PoolMode.FAIL) {
         forEachRun(
