@@ -51,6 +51,9 @@ class DatabaseOnFullDiskIT {
       pg pg_ctl -w -l $PGDATA/log start -o "-c listen_addresses= -k $PGHOST -c shared_buffers=1MB"
       pg pgbench -iq
       sync -f /run/v
+      # A mapped file could not be changed on a full Btrfs.
+      test -e disk/pool/state/state.db
+      [ $DISK != btrfs ] || test "$(grep -c 'rw-s.*/disk/' /proc/$server/maps)" = 0
       pg pgbench -n -c 2 -R 200 -T 600 >load.log 2>&1 & load=$!
 
       fill first
