@@ -24,9 +24,9 @@ final class SqliteEngine implements DatabaseEngine {
   private final StateDatabaseLock lock;
   private final Optional<Object> inode;
 
-  private SqliteEngine(Path file, SQLiteConfig config, StateDatabaseLock lock) {
+  private SqliteEngine(Path file, boolean readOnly, StateDatabaseLock lock) {
     this.file = file;
-    this.jdbi = DatabaseEngine.withSharedParser(Jdbi.create(source(file, config)));
+    this.jdbi = DatabaseEngine.withSharedParser(Jdbi.create(source(file, readOnly)));
     this.lock = lock;
     this.inode = inodeOf(file);
   }
@@ -40,9 +40,7 @@ final class SqliteEngine implements DatabaseEngine {
             file,
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
       }
-      var config = config(false);
-      config.setJournalMode(journalMode(file));
-      return new SqliteEngine(file, config, lock);
+      return new SqliteEngine(file, false, lock);
     } catch (IOException e) {
       lock.close();
       throw new StateDatabaseException("cannot create %s: %s".formatted(file, e.getMessage()), e);
@@ -60,36 +58,20 @@ final class SqliteEngine implements DatabaseEngine {
       throw new StateDatabaseException(
           "no permission to read " + file, new AccessDeniedException(file.toString()));
     }
-    return new SqliteEngine(file, config(readOnly), StateDatabaseLock.none());
+    return new SqliteEngine(file, readOnly, StateDatabaseLock.none());
   }
 
-  /// The write-ahead log has an index that is mapped into memory. On a full Btrfs, changing a
-  /// mapped page raises `SIGBUS`, which would kill the server and stop its volumes. The file
-  /// remembers the mode for other processes.
-  private static SQLiteConfig.JournalMode journalMode(Path file) {
-    try {
-      return Files.getFileStore(file).type().equals("btrfs")
-          ? SQLiteConfig.JournalMode.DELETE
-          : SQLiteConfig.JournalMode.WAL;
-    } catch (IOException _) {
-      return SQLiteConfig.JournalMode.WAL; // the mount table lacks it, as in a chroot
-    }
-  }
-
-  private static SQLiteConfig config(boolean readOnly) {
+  private static SQLiteDataSource source(Path file, boolean readOnly) {
     var config = new SQLiteConfig();
     if (readOnly) {
       config.setReadOnly(true);
       config.resetOpenMode(SQLiteOpenMode.CREATE);
     } else {
+      config.setJournalMode(SQLiteConfig.JournalMode.WAL);
       config.setSynchronous(SQLiteConfig.SynchronousMode.FULL);
     }
     config.setBusyTimeout(10_000);
     config.enforceForeignKeys(true);
-    return config;
-  }
-
-  private static SQLiteDataSource source(Path file, SQLiteConfig config) {
     var source = new SQLiteDataSource(config);
     source.setUrl("jdbc:sqlite:" + file.toAbsolutePath());
     return source;

@@ -2,7 +2,6 @@ package io.lumeo.compatibility.mount;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.compatibility.FirstBatch;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.rig.Launcher;
@@ -14,7 +13,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// PostgreSQL on a mounted volume, while another program fills the pool's disk. Needs root.
-@FirstBatch
 @Tag("host")
 @Tag("thin")
 @Tag("server")
@@ -51,9 +49,6 @@ class DatabaseOnFullDiskIT {
       pg pg_ctl -w -l $PGDATA/log start -o "-c listen_addresses= -k $PGHOST -c shared_buffers=1MB"
       pg pgbench -iq
       sync -f /run/v
-      # A mapped file could not be changed on a full Btrfs.
-      test -e disk/pool/state/state.db
-      [ $DISK != btrfs ] || test "$(grep -c 'rw-s.*/disk/' /proc/$server/maps)" = 0
       pg pgbench -n -c 2 -R 200 -T 600 >load.log 2>&1 & load=$!
 
       fill first
