@@ -1,5 +1,6 @@
 package io.lumeo.state;
 
+import io.lumeo.common.MappedFiles;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -16,17 +17,21 @@ import org.sqlite.SQLiteConfig;
 import org.sqlite.SQLiteDataSource;
 import org.sqlite.SQLiteOpenMode;
 
-/// The SQLite backend, in write-ahead mode so that readers never wait for the writer. Any SQLite
-/// tool can read the file.
+/// The SQLite backend. Any SQLite tool can read the file.
+///
+/// It uses a write-ahead log, so that readers never wait for the writer. Where the log's index
+/// [must not be mapped][MappedFiles], it uses a rollback journal, and readers wait for a commit.
 final class SqliteEngine implements DatabaseEngine {
   private final Path file;
+  private final boolean readOnly;
   private final Jdbi jdbi;
   private final StateDatabaseLock lock;
   private final Optional<Object> inode;
 
-  private SqliteEngine(Path file, boolean readOnly, StateDatabaseLock lock) {
+  private SqliteEngine(Path file, SQLiteConfig config, boolean readOnly, StateDatabaseLock lock) {
     this.file = file;
-    this.jdbi = DatabaseEngine.withSharedParser(Jdbi.create(source(file, readOnly)));
+    this.readOnly = readOnly;
+    this.jdbi = DatabaseEngine.withSharedParser(Jdbi.create(source(file, config)));
     this.lock = lock;
     this.inode = inodeOf(file);
   }
@@ -40,7 +45,12 @@ final class SqliteEngine implements DatabaseEngine {
             file,
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
       }
-      return new SqliteEngine(file, false, lock);
+      var config = writerConfig();
+      config.setJournalMode(
+          MappedFiles.isSafeToWrite(file)
+              ? SQLiteConfig.JournalMode.WAL
+              : SQLiteConfig.JournalMode.DELETE);
+      return new SqliteEngine(file, config, false, lock);
     } catch (IOException e) {
       lock.close();
       throw new StateDatabaseException("cannot create %s: %s".formatted(file, e.getMessage()), e);
@@ -58,18 +68,27 @@ final class SqliteEngine implements DatabaseEngine {
       throw new StateDatabaseException(
           "no permission to read " + file, new AccessDeniedException(file.toString()));
     }
-    return new SqliteEngine(file, readOnly, StateDatabaseLock.none());
+    return new SqliteEngine(
+        file, readOnly ? readerConfig(file) : writerConfig(), readOnly, StateDatabaseLock.none());
   }
 
-  private static SQLiteDataSource source(Path file, boolean readOnly) {
+  /// Leaves the journal mode to the owner, who records it in the file.
+  private static SQLiteConfig writerConfig() {
     var config = new SQLiteConfig();
-    if (readOnly) {
-      config.setReadOnly(true);
-      config.resetOpenMode(SQLiteOpenMode.CREATE);
-    } else {
-      config.setJournalMode(SQLiteConfig.JournalMode.WAL);
-      config.setSynchronous(SQLiteConfig.SynchronousMode.FULL);
-    }
+    // Like FULL, and also syncs the deletion of a rollback journal.
+    config.setPragma(SQLiteConfig.Pragma.SYNCHRONOUS, "EXTRA");
+    return config;
+  }
+
+  /// With a rollback journal, a reader must be able to undo the transaction of a killed writer.
+  private static SQLiteConfig readerConfig(Path file) {
+    var config = new SQLiteConfig();
+    config.setReadOnly(MappedFiles.isSafeToWrite(file));
+    config.resetOpenMode(SQLiteOpenMode.CREATE);
+    return config;
+  }
+
+  private static SQLiteDataSource source(Path file, SQLiteConfig config) {
     config.setBusyTimeout(10_000);
     config.enforceForeignKeys(true);
     var source = new SQLiteDataSource(config);
@@ -96,6 +115,9 @@ final class SqliteEngine implements DatabaseEngine {
   /// another process wrote meanwhile.
   @Override
   public <T> T write(Handle handle, Function<Handle, T> change) {
+    if (readOnly) {
+      throw new IllegalStateException("state database %s is open read-only".formatted(file));
+    }
     return inTransaction(handle, "BEGIN IMMEDIATE", change);
   }
 

@@ -313,7 +313,7 @@ public final class StateDatabase implements AutoCloseable {
         .orElse(0);
   }
 
-  /// Runs `query` on a consistent snapshot. Does not wait for the writer.
+  /// Runs `query` on a consistent snapshot. It must not write, and waits at most for a commit.
   public <T> T read(Function<Handle, T> query) {
     return withConnection(readers, handle -> engine.read(handle, query));
   }
@@ -368,7 +368,7 @@ public final class StateDatabase implements AutoCloseable {
       case SqliteFile(var file) -> {
         // The old file is not opened, because it may be damaged.
         try (var _ = StateDatabaseLock.acquire(file)) {
-          for (var suffix : List.of("-wal", "-shm", "")) {
+          for (var suffix : List.of("-wal", "-shm", "-journal", "")) {
             if (Files.exists(Path.of(file + suffix))) {
               Files.move(Path.of(file + suffix), Path.of(backup + suffix));
             }

@@ -49,6 +49,9 @@ class DatabaseOnFullDiskIT {
       pg pg_ctl -w -l $PGDATA/log start -o "-c listen_addresses= -k $PGHOST -c shared_buffers=1MB"
       pg pgbench -iq
       sync -f /run/v
+      # A mapped file could not be changed on a full Btrfs.
+      test -e disk/pool/state/state.db
+      [ $DISK != btrfs ] || test "$(grep -c 'rw-s.*/disk/' /proc/$server/maps)" = 0
       pg pgbench -n -c 2 -R 200 -T 600 >load.log 2>&1 & load=$!
 
       fill first
@@ -75,6 +78,11 @@ class DatabaseOnFullDiskIT {
       kill $server
       wait $server
       lumeo pool check
+      # A command that only reads can undo the transaction of a killed writer.
+      python3 -c 'import os, sqlite3; db = sqlite3.connect("disk/pool/state/state.db"); db.executescript(
+        "pragma cache_size = 1; begin; create table t as select randomblob(1e6)"); os._exit(0)'
+      [ $DISK != btrfs ] || test -s disk/pool/state/state.db-journal
+      lumeo audit list | grep snapshot
       cat up.log
       """;
 

@@ -28,7 +28,8 @@ public record CacheDirectory(List<Path> candidates) {
   public static final CacheDirectory NONE = new CacheDirectory(List.of());
 
   private static final String SUFFIX = ".db";
-  private static final Pattern FILE = Pattern.compile("[0-9a-f]+-[-0-9a-f]{36}[.]db(-wal|-shm)?");
+  private static final Pattern FILE =
+      Pattern.compile("[0-9a-f]+-[-0-9a-f]{36}[.]db(-wal|-shm|-journal)?");
   private static final Duration UNUSED = Duration.ofDays(60);
 
   /// Follows systemd and the XDG specification. After `sudo -E`, the variables name another user's

@@ -2,9 +2,11 @@ package io.lumeo.copies.restic;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.lumeo.common.MappedFiles;
 import java.io.ByteArrayOutputStream;
 import java.lang.ref.Cleaner;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -40,7 +42,7 @@ final class IndexCache implements AutoCloseable {
       """
       PRAGMA busy_timeout = 60000;
       PRAGMA synchronous = OFF;
-      PRAGMA journal_mode = WAL;
+      PRAGMA journal_mode = %s;
       PRAGMA journal_size_limit = 4194304;
       PRAGMA cache_size = -16384;
       CREATE TABLE IF NOT EXISTS files (version TEXT PRIMARY KEY, packs BLOB);
@@ -80,7 +82,7 @@ final class IndexCache implements AutoCloseable {
     connection = opened;
     cleanup = CLEANER.register(this, () -> disconnect(opened));
     try {
-      execute(SCHEMA);
+      execute(SCHEMA.formatted(MappedFiles.isSafeToWrite(Path.of(database)) ? "WAL" : "DELETE"));
       if (database.equals(IN_MEMORY)) {
         // Its pages of 4 KiB are outside the heap.
         execute("PRAGMA max_page_count = " + Runtime.getRuntime().maxMemory() / 4096);
