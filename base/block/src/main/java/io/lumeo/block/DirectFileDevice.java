@@ -6,9 +6,6 @@ import static io.lumeo.block.FileDevice.alignUp;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.concurrent.CompletableFuture;
 
 /// Writes a file with `O_DIRECT`, so that a write returns when the disk has it, or with its error.
 ///
@@ -19,8 +16,7 @@ final class DirectFileDevice extends DataFileDevice {
   private static final long PAGE_BYTES = FileDevice.DEVICE_ALIGNMENT_BYTES;
   private static final long BOUNCE_BYTES = 1 << 20;
 
-  /// The changes in progress, oldest first. Guarded by itself.
-  private final List<PageLock> changes = new ArrayList<>();
+  private final RangeLock changes = new RangeLock();
 
   DirectFileDevice(FileDevice file) {
     super(file);
@@ -129,44 +125,7 @@ final class DirectFileDevice extends DataFileDevice {
   }
 
   /// Waits for the earlier changes of these pages, which the rewrite of a partial page could undo.
-  private PageLock lockPages(long offset, long end) {
-    var lock = new PageLock(alignDown(offset), alignUp(end));
-    var earlier = new ArrayList<PageLock>();
-    synchronized (changes) {
-      for (var other : changes) {
-        if (other.start < lock.end && lock.start < other.end) {
-          earlier.add(other);
-        }
-      }
-      changes.add(lock);
-    }
-    try {
-      for (var other : earlier) {
-        other.released.join();
-      }
-      return lock;
-    } catch (OutOfMemoryError e) {
-      lock.close();
-      throw e;
-    }
-  }
-
-  private final class PageLock implements AutoCloseable {
-    private final long start;
-    private final long end;
-    private final CompletableFuture<Boolean> released = new CompletableFuture<>();
-
-    PageLock(long start, long end) {
-      this.start = start;
-      this.end = end;
-    }
-
-    @Override
-    public void close() {
-      synchronized (changes) {
-        changes.remove(this);
-      }
-      released.complete(true);
-    }
+  private RangeLock.Guard lockPages(long offset, long end) {
+    return changes.lock(alignDown(offset), alignUp(end));
   }
 }

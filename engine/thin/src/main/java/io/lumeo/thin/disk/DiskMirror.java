@@ -2,23 +2,21 @@ package io.lumeo.thin.disk;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentVisitor;
+import io.lumeo.block.RangeLock;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.thin.disk.MirrorTarget.Deadline;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.locks.ReentrantLock;
-import java.util.stream.Stream;
 
 /// Copies a [PoolDisk] while it is in use, as `pvmove` does. Every change goes to both devices, so
 /// a region is copied once however much is written, and switching needs no pause.
 ///
 /// [MirrorTarget] keeps errors and hangs of the target from the clients. Thread-safe.
 public final class DiskMirror implements BlockDevice {
-  /// The unit of locking. A write waits at most for the copy of one region.
+  /// The most that is copied or changed under one lock.
   public static final int REGION_BYTES = 4 << 20;
 
   private static final int PAGE_BYTES = 4096;
@@ -29,8 +27,7 @@ public final class DiskMirror implements BlockDevice {
   private final PoolDisk disk;
   private final BlockDevice source;
   private final BlockDevice target;
-  private final List<ReentrantLock> regions =
-      Stream.generate(() -> new ReentrantLock(true)).limit(256).toList();
+  private final RangeLock ranges = new RangeLock();
   private final MirrorTarget guard;
   private final Object extensionLock = new Object();
 
@@ -217,9 +214,7 @@ public final class DiskMirror implements BlockDevice {
   private boolean tryCopy(long offset, long lengthBytes, MemorySegment buffer, boolean cached)
       throws IOException {
     var data = buffer.asSlice(0, lengthBytes);
-    var lock = regionAt(offset);
-    lock.lock();
-    try {
+    try (var _ = ranges.lock(offset, offset + lengthBytes)) {
       try {
         if (cached) {
           source.prefetch(offset, lengthBytes);
@@ -238,8 +233,6 @@ public final class DiskMirror implements BlockDevice {
       writeVerified(offset, data, buffer.asSlice(REGION_BYTES, lengthBytes));
       disk.recordCopied(offset, lengthBytes);
       return true;
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -268,16 +261,12 @@ public final class DiskMirror implements BlockDevice {
     for (long done = 0; done < lengthBytes; ) {
       long at = offset + done;
       long length = Math.min(lengthBytes - done, REGION_BYTES - at % REGION_BYTES);
-      var lock = regionAt(at);
-      lock.lock();
-      try {
+      try (var _ = ranges.lock(at, at + length)) {
         onSource.apply(at, length);
         guard.repeat(() -> {
           matchSize();
           onTarget.apply(at, length);
         });
-      } finally {
-        lock.unlock();
       }
       done += length;
     }
@@ -312,9 +301,5 @@ public final class DiskMirror implements BlockDevice {
             }
           });
     }
-  }
-
-  private ReentrantLock regionAt(long offset) {
-    return regions.get((int) (offset / REGION_BYTES % regions.size()));
   }
 }
