@@ -17,6 +17,7 @@ import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.FutureTask;
@@ -65,6 +66,41 @@ class FullFileSystemsIT {
     }
     try (var volumes = ThinVolumeManager.open(files(), null)) {
       assertThat(volumes.options().reserveSpace()).isTrue();
+    }
+  }
+
+  /// The disk has enough free space for the stream to preallocate, until another program fills it.
+  @ParameterizedTest
+  @ValueSource(strings = {"ext4", "xfs"})
+  void streamResumesAfterAFullDiskAndLeavesNoPreallocatedSpace(String type) throws IOException {
+    mount(type, 600);
+    int sizeMib = 64;
+    try (var volumes = create(files(), FAILING)) {
+      volumes.extendData(128 * MIB);
+      volumes.createVolume("stream", sizeMib * MIB, Set.of(), null, null);
+      try (var device = volumes.open("stream")) {
+        stream(device, 0, 17);
+        fill();
+        assertThatThrownBy(() -> stream(device, 17, sizeMib))
+            .isInstanceOf(StorageException.OutOfSpace.class);
+        free();
+        stream(device, 17, sizeMib);
+        for (long at = 0; at < sizeMib * MIB; at += BLOCK) {
+          assertThat(read(device, at)).isEqualTo(at / MIB + 1);
+        }
+      }
+    }
+    try (var volumes = ThinVolumeManager.open(files(), null)) {
+      assertThat(volumes.dataHostSpace().orElseThrow().allocatedBytes() / MIB).isEqualTo(sizeMib);
+    }
+    assertThat(ThinVolumeManager.check(files(), PoolProgressMonitor.NONE).problems()).isEmpty();
+  }
+
+  private static void stream(BlockDevice device, int fromMib, int toMib) throws IOException {
+    var content = new int[(int) MIB / Integer.BYTES];
+    for (int mib = fromMib; mib < toMib; mib++) {
+      Arrays.fill(content, mib + 1);
+      device.write(mib * MIB, MemorySegment.ofArray(content));
     }
   }
 
@@ -171,9 +207,13 @@ class FullFileSystemsIT {
   }
 
   private void mount(String type) {
+    mount(type, 300);
+  }
+
+  private void mount(String type, int sizeMib) {
     sh(
-        "truncate -s 300M image; mkfs.%s -q image; mkdir disk; mount -o loop image disk"
-            .formatted(type));
+        "truncate -s %dM image; mkfs.%s -q image; mkdir disk; mount -o loop image disk"
+            .formatted(sizeMib, type));
   }
 
   private static ThinVolumeManager create(PoolFiles files, PoolOptions options) throws IOException {
