@@ -20,6 +20,17 @@ async function expectChartToMove({ page }: Visit): Promise<void> {
   await expect.poll(writeAndLook, { interval: 500 }).toBeGreaterThan(0);
 }
 
+/** The history needs two polls of the agent with I/O between them. Choosing a period loads it again. */
+async function expectIoToBeCharted({ page }: Visit): Promise<void> {
+  const writeAndLook = async (): Promise<string[]> => {
+    await page.getByRole('button', { name: 'Week', exact: true }).click();
+    await page.getByRole('button', { name: 'Hour', exact: true }).click();
+    await nbd('work', 'write -P 2 0 8M');
+    return page.locator('.io-charts h3').allTextContents();
+  };
+  await expect.poll(writeAndLook, { interval: 500 }).toEqual(['IOPS', 'Throughput', 'Latency', 'Disk latency']);
+}
+
 /** While the dialog is open, a new snapshot makes it plan again, and neither that nor a deleted one changes its target. */
 async function expectRollbackToStayWhatWasChosen({ page }: Visit): Promise<void> {
   const dialog = page.getByRole('dialog');
@@ -94,6 +105,7 @@ for (const system of ['local', 'archive']) {
     if (isServed) {
       await nbd('work', 'write -P 2 0 8M');
       await expectChartToMove(visit);
+      await expectIoToBeCharted(visit);
       await page.getByText('Deleting it permanently would free 8 MiB').waitFor(); // seen without loading anew
       await expectRollbackToStayWhatWasChosen(visit);
       await expectCopyToArrive(visit);
