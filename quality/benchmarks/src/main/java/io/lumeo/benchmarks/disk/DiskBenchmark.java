@@ -143,6 +143,7 @@ public final class DiskBenchmark {
     ofDisk("scrub of 1 GiB", once("scrub").column(0), 0.8);
     longestCommit("beside a scrub", once("beside", "scrub"), 0.25);
     longestCommit("beside a backup", once("beside", "backup"), 0.25);
+    longestCommit("beside a move", once("beside", "move"), 0.25); // which leaves this disk
   }
 
   /// Runs a workload while a client of another volume commits.
