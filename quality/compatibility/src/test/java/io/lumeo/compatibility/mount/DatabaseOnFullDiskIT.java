@@ -83,6 +83,13 @@ class DatabaseOnFullDiskIT {
         "pragma cache_size = 1; begin; create table t as select randomblob(1e6)"); os._exit(0)'
       [ $DISK != btrfs ] || test -s disk/pool/state/state.db-journal
       lumeo audit list | grep snapshot
+
+      # The cache of a repository's index is a database too. Byte 18 is 2 with a write-ahead log.
+      export LUMEO_CACHE_DIR=$PWD/disk/cache RESTIC_PASSWORD=example
+      lumeo volume create small 1M
+      lumeo backup init /run/repository
+      lumeo backup create small /run/repository
+      test $(od -An -j18 -N1 -tu1 $(find disk/cache -name '*.db')) = $([ $DISK = btrfs ] && echo 1 || echo 2)
       cat up.log
       """;
 

@@ -218,16 +218,16 @@ final class BlobIndex implements AutoCloseable {
     }
   }
 
-  private String database() {
+  private IndexCache.Database database() {
     return switch (locations.getFirst()) {
       case EXISTING_FILE -> cacheFile(false);
       case NEW_FILE -> cacheFile(true);
-      case TEMPORARY_FILE -> IndexCache.TEMPORARY;
-      case MEMORY -> IndexCache.IN_MEMORY;
+      case TEMPORARY_FILE -> IndexCache.Database.TEMPORARY;
+      case MEMORY -> IndexCache.Database.IN_MEMORY;
     };
   }
 
-  private String cacheFile(boolean replace) {
+  private IndexCache.Database cacheFile(boolean replace) {
     var name =
         HexFormat.of()
             .formatHex(
@@ -236,8 +236,8 @@ final class BlobIndex implements AutoCloseable {
         .store()
         .cacheDirectory()
         .database(name, replace)
-        .map(file -> file.toUri().toString())
-        .orElse(IndexCache.TEMPORARY);
+        .map(IndexCache.Database::of)
+        .orElse(IndexCache.Database.TEMPORARY);
   }
 
   private void abandonLocation(SQLException failure) throws CommandFailed {

@@ -30,11 +30,6 @@ import org.sqlite.SQLiteOpenMode;
 /// does not say which of them still exist. Rows are authenticated with the repository's key, so
 /// damage can hide a blob, but cannot invent or move one.
 final class IndexCache implements AutoCloseable {
-  /// An unlinked file, which SQLite creates only when its page cache overflows.
-  static final String TEMPORARY = "";
-
-  static final String IN_MEMORY = ":memory:";
-
   private static final Cleaner CLEANER = Cleaner.create();
   private static final int PACK_SIZE_BYTES = ResticId.BYTES + Long.BYTES;
   private static final int ROWS_PER_CALL = 1024;
@@ -62,6 +57,23 @@ final class IndexCache implements AutoCloseable {
   /// Also closes the connection of a [BlobReader] that is no longer referenced.
   private final Cleaner.Cleanable cleanup;
 
+  /// Where SQLite keeps the cache.
+  record Database(String uri, SQLiteConfig.JournalMode journalMode) {
+    /// An unlinked file, which SQLite creates only when its page cache overflows.
+    static final Database TEMPORARY = new Database("", SQLiteConfig.JournalMode.DELETE);
+
+    static final Database IN_MEMORY = new Database(":memory:", SQLiteConfig.JournalMode.MEMORY);
+
+    /// @param file must exist
+    static Database of(Path file) {
+      return new Database(
+          file.toUri().toString(),
+          MappedFiles.isSafeToWrite(file)
+              ? SQLiteConfig.JournalMode.WAL
+              : SQLiteConfig.JournalMode.DELETE);
+    }
+  }
+
   /// A pack and the size that it should have.
   record PackSize(ResticId id, long sizeBytes) {}
 
@@ -71,19 +83,19 @@ final class IndexCache implements AutoCloseable {
   private record BlobRow(long prefix, int pack, int position, PackEntry entry, long mac) {}
 
   /// @param keepsHeaders whether [#pack] is needed, which doubles the size
-  IndexCache(String database, ResticKey key, boolean keepsHeaders) throws SQLException {
+  IndexCache(Database database, ResticKey key, boolean keepsHeaders) throws SQLException {
     this.key = key;
     this.keepsHeaders = keepsHeaders;
     mac = key.cacheMac();
     var config = new SQLiteConfig();
     config.resetOpenMode(SQLiteOpenMode.CREATE);
     config.setGetGeneratedKeys(false);
-    var opened = config.createConnection("jdbc:sqlite:" + database);
+    var opened = config.createConnection("jdbc:sqlite:" + database.uri());
     connection = opened;
     cleanup = CLEANER.register(this, () -> disconnect(opened));
     try {
-      execute(SCHEMA.formatted(MappedFiles.isSafeToWrite(Path.of(database)) ? "WAL" : "DELETE"));
-      if (database.equals(IN_MEMORY)) {
+      execute(SCHEMA.formatted(database.journalMode()));
+      if (database.equals(Database.IN_MEMORY)) {
         // Its pages of 4 KiB are outside the heap.
         execute("PRAGMA max_page_count = " + Runtime.getRuntime().maxMemory() / 4096);
       }
