@@ -14,6 +14,7 @@ import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.move.PoolMoveService;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.PosixLocks;
 import io.lumeo.testing.Slow;
 import io.lumeo.thin.volume.PoolFiles;
 import java.io.IOException;
@@ -111,6 +112,9 @@ class ServedPoolMoveTest {
 
     await().untilAsserted(() -> assertThat(target).isEmptyDirectory());
     assertThat(server.files()).isEqualTo(PoolFiles.in(source));
+    for (var name : List.of("state.db", "state.db-shm", "state.db.lock")) {
+      assertThat(PosixLocks.areHeldOn(source.resolve("state").resolve(name))).as(name).isTrue();
+    }
     move(null, new UserInteraction() {});
     assertThat(server.files()).isEqualTo(PoolFiles.in(target));
   }

@@ -56,7 +56,7 @@ sealed interface DatabaseEngine permits SqliteEngine, PostgresEngine {
   void copyTo(Path target);
 
   /// The error message for an unusable database.
-  String errorMessage(String reason);
+  String errorMessage(Throwable rootCause);
 
   void close();
 }

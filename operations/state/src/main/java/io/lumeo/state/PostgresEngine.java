@@ -256,10 +256,10 @@ final class PostgresEngine implements DatabaseEngine {
   }
 
   @Override
-  public String errorMessage(String reason) {
+  public String errorMessage(Throwable rootCause) {
     return ("cannot use %s: %s; check that the server is running and that the database exists"
             + " and is accessible")
-        .formatted(location, reason);
+        .formatted(location, rootCause.getMessage());
   }
 
   @Override

@@ -15,6 +15,8 @@ import org.jdbi.v3.core.Jdbi;
 import org.jdbi.v3.core.transaction.TransactionException;
 import org.sqlite.SQLiteConfig;
 import org.sqlite.SQLiteDataSource;
+import org.sqlite.SQLiteErrorCode;
+import org.sqlite.SQLiteException;
 import org.sqlite.SQLiteOpenMode;
 
 /// The SQLite backend. Any SQLite tool can read the file.
@@ -196,9 +198,29 @@ final class SqliteEngine implements DatabaseEngine {
   }
 
   @Override
-  public String errorMessage(String reason) {
-    return "cannot read state database %s: %s; restore it from a state backup, or move it away, which loses the accounts and the history, and stops the pruning of existing snapshots"
-        .formatted(file, reason);
+  public String errorMessage(Throwable rootCause) {
+    var advice =
+        switch (rootCause instanceof SQLiteException e
+            ? e.getResultCode()
+            : SQLiteErrorCode.UNKNOWN_ERROR) {
+          case SQLITE_BUSY, SQLITE_BUSY_RECOVERY, SQLITE_BUSY_TIMEOUT ->
+              "another process is using it, so try again";
+          case SQLITE_FULL,
+              SQLITE_CANTOPEN,
+              SQLITE_READONLY,
+              SQLITE_READONLY_DIRECTORY,
+              SQLITE_READONLY_ROLLBACK,
+              SQLITE_IOERR_WRITE,
+              SQLITE_IOERR_FSYNC,
+              SQLITE_IOERR_TRUNCATE,
+              SQLITE_IOERR_DELETE,
+              SQLITE_IOERR_SHMOPEN,
+              SQLITE_IOERR_SHMSIZE ->
+              "check that its directory is writable, and that its file system has free space";
+          default ->
+              "restore it from a state backup, or move it away, which loses the accounts and the history, and stops the pruning of existing snapshots";
+        };
+    return "cannot read state database %s: %s; %s".formatted(file, rootCause.getMessage(), advice);
   }
 
   @Override

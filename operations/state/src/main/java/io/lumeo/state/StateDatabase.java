@@ -222,7 +222,7 @@ public final class StateDatabase implements AutoCloseable {
     return failure instanceof UncheckedIOException wrapped
             && wrapped.getCause() instanceof StateDatabaseException refused
         ? refused
-        : new StateDatabaseException(engine.errorMessage(rootMessage(failure)), failure);
+        : new StateDatabaseException(engine.errorMessage(rootCause(failure)), failure);
   }
 
   private boolean isInitialized() {
@@ -243,7 +243,7 @@ public final class StateDatabase implements AutoCloseable {
     } catch (IOException | RuntimeException e) {
       close();
       throw new StateDatabaseException(
-          "cannot import %s into %s: %s".formatted(file, location, rootMessage(e)), e);
+          "cannot import %s into %s: %s".formatted(file, location, rootCause(e).getMessage()), e);
     }
   }
 
@@ -347,8 +347,8 @@ public final class StateDatabase implements AutoCloseable {
     }
   }
 
-  /// Writes all committed data to a new, self-contained SQLite file. Readers and writers are not
-  /// blocked.
+  /// Writes all committed data to a new, self-contained SQLite file. Readers are not blocked.
+  /// Writers wait only where SQLite has a rollback journal.
   ///
   /// @param target must not be there, or be empty
   public void copyTo(Path target) {
@@ -411,11 +411,11 @@ public final class StateDatabase implements AutoCloseable {
     }
   }
 
-  private static String rootMessage(Throwable problem) {
+  private static Throwable rootCause(Throwable problem) {
     var cause = problem;
     while (cause.getCause() != null) {
       cause = cause.getCause();
     }
-    return String.valueOf(cause.getMessage());
+    return cause;
   }
 }

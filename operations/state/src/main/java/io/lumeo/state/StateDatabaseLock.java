@@ -4,11 +4,13 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
@@ -18,9 +20,15 @@ import org.jspecify.annotations.Nullable;
 /// It locks two bytes. A would-be owner takes the second, or is refused. It then writes its pid and
 /// takes the first, which others probe with a brief shared lock. So a probe blocks neither a new
 /// owner nor other probes, and the pid is right whenever the first byte is locked.
+///
+/// Closing any descriptor of a file drops all of the process's POSIX locks on it, so the owner
+/// never opens the lock file a second time.
 final class StateDatabaseLock implements AutoCloseable {
   private static final int PROBE_BYTE = 0;
   private static final int OWNER_BYTE = 1;
+
+  /// The lock files that this process owns, by inode. Guarded by the class.
+  private static final Map<Object, FileChannel> OWNED = new HashMap<>();
 
   private final @Nullable FileChannel channel;
 
@@ -32,24 +40,28 @@ final class StateDatabaseLock implements AutoCloseable {
     return new StateDatabaseLock(null);
   }
 
-  static StateDatabaseLock acquire(Path state) throws StateDatabaseException {
+  static synchronized StateDatabaseLock acquire(Path state) throws StateDatabaseException {
     var file = lockFile(state);
+    var pid = Long.toString(ProcessHandle.current().pid());
     try {
+      if (isOwned(file)) {
+        throw inUse(state, pid);
+      }
       var channel =
           FileChannel.open(
               file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
-      if (!tryLock(channel)) {
+      try {
+        if (channel.tryLock(OWNER_BYTE, 1, false) == null) {
+          throw inUse(state, Files.readString(file).strip());
+        }
+        channel.truncate(0);
+        channel.write(ByteBuffer.wrap(pid.getBytes(StandardCharsets.US_ASCII)), 0);
+        var _ = channel.lock(PROBE_BYTE, 1, false); // waits only for probes in progress
+        OWNED.put(inodeOf(file), channel);
+      } catch (IOException e) {
         channel.close();
-        throw new StateDatabaseException(
-            "%s is in use by process %s; stop that process, or use another state directory"
-                .formatted(state, Files.readString(file).strip()));
+        throw e;
       }
-      channel.truncate(0);
-      channel.write(
-          ByteBuffer.wrap(
-              Long.toString(ProcessHandle.current().pid()).getBytes(StandardCharsets.US_ASCII)),
-          0);
-      publish(channel);
       return new StateDatabaseLock(channel);
     } catch (StateDatabaseException e) {
       throw e;
@@ -61,33 +73,24 @@ final class StateDatabaseLock implements AutoCloseable {
     }
   }
 
-  private static boolean tryLock(FileChannel channel) throws IOException {
-    try {
-      return channel.tryLock(OWNER_BYTE, 1, false) != null;
-    } catch (OverlappingFileLockException e) {
-      return false; // the lock is held elsewhere in this process
-    }
-  }
-
-  /// Waits only for probes in progress.
-  private static void publish(FileChannel channel) throws IOException {
-    for (var isPublished = false; !isPublished; ) {
-      try {
-        isPublished = channel.lock(PROBE_BYTE, 1, false).isValid();
-      } catch (OverlappingFileLockException e) {
-        Thread.onSpinWait(); // another thread of this process is probing
-      }
-    }
+  private static StateDatabaseException inUse(Path state, String pid) {
+    return new StateDatabaseException(
+        "%s is in use by process %s; stop that process, or use another state directory"
+            .formatted(state, pid));
   }
 
   /// The pid of the process that owns the state file at `state`, if any.
-  static OptionalLong holder(Path state) throws IOException {
+  static synchronized OptionalLong holder(Path state) throws IOException {
     var file = lockFile(state);
     if (Files.notExists(file)) {
       return OptionalLong.empty();
     }
-    try (var channel = FileChannel.open(file, StandardOpenOption.READ)) {
-      if (isFree(channel)) {
+    if (isOwned(file)) {
+      return OptionalLong.of(ProcessHandle.current().pid());
+    }
+    try (var channel = FileChannel.open(file, StandardOpenOption.READ);
+        var probe = channel.tryLock(PROBE_BYTE, 1, true)) {
+      if (probe != null) {
         return OptionalLong.empty();
       }
       var text = Files.readString(file, StandardCharsets.US_ASCII).strip();
@@ -97,12 +100,12 @@ final class StateDatabaseLock implements AutoCloseable {
     }
   }
 
-  private static boolean isFree(FileChannel channel) throws IOException {
-    try (var lock = channel.tryLock(PROBE_BYTE, 1, true)) {
-      return lock != null;
-    } catch (OverlappingFileLockException e) {
-      return false; // held by this process
-    }
+  private static boolean isOwned(Path file) throws IOException {
+    return Files.exists(file) && OWNED.containsKey(inodeOf(file));
+  }
+
+  private static Object inodeOf(Path file) throws IOException {
+    return Files.readAttributes(file, BasicFileAttributes.class).fileKey();
   }
 
   private static Path lockFile(Path state) {
@@ -111,7 +114,11 @@ final class StateDatabaseLock implements AutoCloseable {
 
   @Override
   public void close() {
-    if (channel != null) {
+    if (channel == null) {
+      return;
+    }
+    synchronized (StateDatabaseLock.class) {
+      OWNED.values().remove(channel);
       try {
         channel.close();
       } catch (IOException e) {

@@ -4,12 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.state.StateDatabaseLocation.SqliteFile;
+import io.lumeo.testing.PosixLocks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.sqlite.SQLiteErrorCode;
+import org.sqlite.SQLiteException;
 
 class SqliteEngineTest extends DatabaseContract {
   private Path file;
@@ -48,6 +53,33 @@ class SqliteEngineTest extends DatabaseContract {
     try (var _ = StateDatabase.open(file)) {
       assertThat(StateDatabase.ownerPid(place)).hasValue(ProcessHandle.current().pid());
     }
+  }
+
+  @Test
+  void theOwnerKeepsItsLockWhenItLooksForAnOwner() throws IOException {
+    try (var _ = StateDatabase.open(file)) {
+      assertThat(StateDatabase.ownerPid(place)).isPresent();
+      assertThatThrownBy(() -> StateDatabase.open(file)).hasMessageContaining("is in use");
+
+      assertThat(PosixLocks.areHeldOn(Path.of(file + ".lock"))).isTrue();
+    }
+    assertThat(PosixLocks.areHeldOn(Path.of(file + ".lock"))).isFalse();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "SQLITE_BUSY, try again",
+    "SQLITE_FULL, has free space",
+    "SQLITE_IOERR_WRITE, has free space",
+    "SQLITE_READONLY_ROLLBACK, is writable",
+    "SQLITE_CORRUPT, restore it",
+    "SQLITE_IOERR_READ, restore it"
+  })
+  void onlyADamagedFileIsToBeReplaced(SQLiteErrorCode code, String advice) throws IOException {
+    var engine = SqliteEngine.owned(file);
+    engine.close();
+
+    assertThat(engine.errorMessage(new SQLiteException("failed", code))).contains(advice);
   }
 
   @Test

@@ -263,7 +263,7 @@ public final class PoolDirectoryMove implements Closeable {
   private static void requireReadable(List<Path> files) throws StorageException {
     for (var file : files) {
       try (var content =
-          Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)
+          Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS) && !mayBeLocked(file)
               ? Files.newInputStream(file)
               : InputStream.nullInputStream()) {
         content.transferTo(OutputStream.nullOutputStream());
@@ -276,6 +276,14 @@ public final class PoolDirectoryMove implements Closeable {
             e);
       }
     }
+  }
+
+  /// Closing such a file would drop this process's POSIX locks on it, and another process could
+  /// then corrupt the state database. A file that it may not read has none.
+  private static boolean mayBeLocked(Path file) {
+    var name = String.valueOf(file.getFileName());
+    return (name.endsWith(".lock") || name.endsWith(".db") || name.endsWith(".db-shm"))
+        && Files.isReadable(file);
   }
 
   /// They decide who reaches the socket. Another group must not get the old one's access.
