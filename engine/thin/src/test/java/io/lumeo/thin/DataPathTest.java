@@ -6,6 +6,7 @@ import static io.lumeo.thin.repair.ThinPoolFixture.bytes;
 import static io.lumeo.thin.repair.ThinPoolFixture.read;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentVisitor;
@@ -75,6 +76,28 @@ class DataPathTest {
 
       assertThat(runs(first, 8 * MIB, 16 * MIB)).isLessThanOrEqualTo(3);
       assertThat(runs(second, 72 * MIB, 80 * MIB)).isLessThanOrEqualTo(3);
+    }
+  }
+
+  @Test
+  void aJobIsLimitedOnlyWhileAVolumeUsesTheDisk() throws IOException {
+    try (var pool = open(clock)) {
+      var job = new Object();
+      try (var _ = pool.admitJob(job, 16 * MIB)) {
+        pool.admitJob(job, 16 * MIB).release();
+      }
+
+      var database = create(pool, 0);
+      database.write(0, bytes(1, 4096));
+      try (var first = pool.admitJob(job, 16 * MIB);
+          var second = BackgroundTask.run(() -> pool.admitJob(job, 16 * MIB).release())) {
+        await().until(() -> second.thread().getState() == Thread.State.WAITING);
+        database.writeThrough(0, bytes(2, 4096));
+        assertThat(second.isDone()).isFalse();
+
+        first.release();
+        second.join();
+      }
     }
   }
 
