@@ -15,6 +15,7 @@ import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -327,6 +329,22 @@ class ClusterApiTest {
         .containsPattern("\\| pool \\| cluster \\| [\\d\\\\.]+ GiB of [\\d\\\\.]+ GiB")
         .contains("| pool/ledger | thick | 1 GiB |", "uses 3 GiB of cluster space");
     cluster.lumeo("volume delete ledger --now --yes");
+  }
+
+  /// `latency-high` evaluates this gauge.
+  @Test
+  void theAgentMeasuresTheLatencyOfAClusterVolume() throws Exception {
+    ask("POST", "/volumes", "", "{\"name\": \"busy\", \"sizeBytes\": 1048576}");
+    var gauge = Pattern.compile("(?m)^lumeo_volume_latency_seconds\\{.*\"busy\".*} .*[1-9]");
+
+    try (var device = cluster.connect("busy")) {
+      eventually(() -> {
+        device.writeThrough(0, MemorySegment.ofArray(new byte[4096]));
+        return gauge.matcher(api.metrics()).find();
+      });
+    }
+    cluster.awaitUnused("busy");
+    cluster.lumeo("volume delete busy --now --yes");
   }
 
   private void restart(String node) throws IOException {
