@@ -78,6 +78,7 @@ public final class StoreBenchmark {
     var figures = new ArrayList<BenchmarkResult>();
     figures.add(measure("1 MiB stream, new blocks", " MiB/s", BlockState.NEW, this::stream));
     figures.add(measure("1 MiB stream, mapped blocks", " MiB/s", BlockState.MAPPED, this::stream));
+    fillLog();
     for (var ground : List.of(BlockState.MAPPED, BlockState.SHARED, BlockState.NEW)) {
       for (int depth : new int[] {1, WRITERS}) {
         var title =
@@ -87,6 +88,20 @@ public final class StoreBenchmark {
       }
     }
     return figures;
+  }
+
+  /// The log is preallocated, so on its first pass each sync also updates the file system's
+  /// extents. Streams bypass it, but overwrites of half a block do not.
+  private void fillLog() throws IOException {
+    var half = bytes.asSlice(0, GEOMETRY.blockBytes() / 2);
+    for (int pass = 0; pass < 4; pass++) {
+      for (int writer = 0; writer < WRITERS; writer++) {
+        for (long offset = 0; offset < MAPPED_BYTES; offset += GEOMETRY.blockBytes()) {
+          store.write(writer, offset, half);
+        }
+        store.flush();
+      }
+    }
   }
 
   /// Runs one extra round as a warm-up.
