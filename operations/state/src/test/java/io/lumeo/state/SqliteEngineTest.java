@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.state.StateDatabaseLocation.SqliteFile;
-import io.lumeo.testing.PosixLocks;
+import io.lumeo.testing.rig.PosixLocks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

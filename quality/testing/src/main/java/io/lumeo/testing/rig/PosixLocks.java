@@ -1,4 +1,4 @@
-package io.lumeo.testing;
+package io.lumeo.testing.rig;
 
 import java.io.IOException;
 import java.nio.file.Files;
