@@ -189,6 +189,17 @@ class IoStatsTest {
   }
 
   @Test
+  void aClosedVolumeIsLeftOutOnlyIfItIsKnownToBeIdle() {
+    var earlier = IoSample.of(List.of(IoSource.ofVolume("snap-uuid", reads(10, 0, 1, 0))));
+    var later = IoSample.of(List.of(IoSource.ofVolume("snap-uuid", reads(10, 0, 11, 0))));
+
+    assertThat(row(report(IoSample.EMPTY, later, TEN_SECONDS), "snap-uuid").read()).isNull();
+    assertThat(report(earlier, later, TEN_SECONDS).rows())
+        .extracting(IoStatRow::uuid)
+        .doesNotContain("snap-uuid");
+  }
+
+  @Test
   void aSnapshotIsNamedAfterItsVolume() {
     var sample = IoSample.of(List.of(IoSource.ofVolume("snap-uuid", reads(10, 0, 1, 0))));
 

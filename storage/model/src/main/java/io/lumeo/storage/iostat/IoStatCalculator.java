@@ -100,9 +100,9 @@ public final class IoStatCalculator {
     for (var volume : inventory.volumes()) {
       var key = Key.of(IoSource.Kind.VOLUME, volume.uuid());
       if (volume.pool().equals(pool.uuid()) && loads.containsKey(key)) {
-        var row =
-            row(key, pool, names.pathWithPool(volume), loads.getOrDefault(key, Optional.empty()));
-        if (volume.open() || !row.isIdle()) {
+        var load = loads.getOrDefault(key, Optional.empty());
+        var row = row(key, pool, names.pathWithPool(volume), load);
+        if (volume.open() || load.isEmpty() || !row.isIdle()) {
           rows.add(row);
         }
       }
