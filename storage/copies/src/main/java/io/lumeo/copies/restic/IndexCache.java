@@ -35,9 +35,6 @@ final class IndexCache implements AutoCloseable {
   private static final int ROWS_PER_CALL = 1024;
   private static final String SCHEMA =
       """
-      PRAGMA busy_timeout = 60000;
-      PRAGMA synchronous = OFF;
-      PRAGMA journal_mode = %s;
       PRAGMA journal_size_limit = 4194304;
       PRAGMA cache_size = -16384;
       CREATE TABLE IF NOT EXISTS files (version TEXT PRIMARY KEY, packs BLOB);
@@ -94,7 +91,8 @@ final class IndexCache implements AutoCloseable {
     connection = opened;
     cleanup = CLEANER.register(this, () -> disconnect(opened));
     try {
-      execute(SCHEMA.formatted(database.journalMode()));
+      execute("PRAGMA busy_timeout = 60000; PRAGMA synchronous = OFF");
+      execute("PRAGMA journal_mode = %s;\n%s".formatted(database.journalMode(), SCHEMA));
       if (database.equals(Database.IN_MEMORY)) {
         // Its pages of 4 KiB are outside the heap.
         execute("PRAGMA max_page_count = " + Runtime.getRuntime().maxMemory() / 4096);
