@@ -9,6 +9,7 @@ export type DirectoryPage = Schemas['DirectoryPage'];
 export type AccessKey = Schemas['AccessKeyView'];
 export type IssuedKey = Schemas['IssuedAccessKey'];
 export type Scrub = Schemas['ScrubView'];
+export type TierReport = Schemas['TierReport'];
 export type Effect = Schemas['ActionEffect'];
 export type DiskLoss = Schemas['DiskLossImpact'];
 export type Explanation = Schemas['SpaceUsageExplanation'];

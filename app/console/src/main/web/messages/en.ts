@@ -629,6 +629,15 @@ export const en = {
     unanswered: (host: string): string => `${host} is unreachable: its data here may be missing or out of date.`,
   },
 
+  tiers: {
+    title: 'Performance tier',
+    capacity: 'Capacity tier',
+    about: 'New and often used data is kept on the fast disks. Sizes include all replicas.',
+    figures: { validBytes: 'Valid', thinUsedBytes: 'Thin', thickUsedBytes: 'Pinned', thickReservedBytes: 'Reserved' },
+    pinned: (name: string): string => `${name} (pinned)`,
+    inTier: 'In the tier',
+    share: 'Share of its data',
+  },
   cluster: {
     about: 'Nodes, capacity and repair progress.',
     link: (name: string): string => `Cluster: ${name}`,
@@ -734,7 +743,7 @@ export const en = {
     busiest: 'Busiest volumes and jobs',
     volumes: 'Busiest volumes',
     jobs: 'Busiest jobs',
-    jobTypes: { backup: 'Backup', restore: 'Restore', scrub: 'Scrub', copy: 'Replication', move: 'Pool move', repair: 'Repair' } as Record<string, string>,
+    jobTypes: { backup: 'Backup', restore: 'Restore', scrub: 'Scrub', copy: 'Replication', move: 'Pool move', repair: 'Repair', tiering: 'Tiering' } as Record<string, string>,
     throttled: 'Throttled',
     stalled: (time: string) => `hanging for ${time}`,
     idle: 'No I/O of a volume or job is being measured.',

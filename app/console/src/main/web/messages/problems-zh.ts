@@ -328,6 +328,8 @@ export const problemsZh: Record<string, string> = {
   'evictions-repeated.remedy': '请检查其磁盘以及它与网关之间的网络',
   'datanodes-saturated.title': '最近两分钟内 {nodes} 的磁盘或网络链路已饱和，请求需要排队',
   'datanodes-saturated.remedy': '请降低负载，或增加磁盘、数据节点或网络带宽',
+  'tier-throttled.title': '最近一分钟内 {node} 对写入限速：其性能层的使用率超过 90%，新数据需要等待冷数据下沉',
+  'tier-throttled.remedy': '如果持续出现，请为该数据节点增加高速磁盘，或减少固定在性能层的卷',
   'datanode-decommissioned.title': '数据节点 {node} 已退役',
   'datanode-decommissioned.remedy': '请停止并移除它',
   'maintenance-overdue.title': '数据节点 {node} 处于维护状态已超过 {hours} 小时，期间不会被替换',

@@ -624,6 +624,15 @@ export const zh: Messages = {
     unanswered: (host) => `${host} 没有响应：这里关于它的内容可能缺失或已过时。`,
   },
 
+  tiers: {
+    title: '性能层',
+    capacity: '容量层',
+    about: '新数据和常用数据保存在高速磁盘上。大小包含所有副本。',
+    figures: { validBytes: '有效', thinUsedBytes: '精简', thickUsedBytes: '固定', thickReservedBytes: '预留' },
+    pinned: (name: string): string => `${name}（已固定）`,
+    inTier: '位于性能层',
+    share: '占其数据的比例',
+  },
   cluster: {
     about: '集群：节点、空间以及正在修复的内容。',
     link: (name: string): string => `集群：${name}`,
@@ -721,7 +730,7 @@ export const zh: Messages = {
     busiest: '最繁忙的卷和作业',
     volumes: '最繁忙的卷',
     jobs: '最繁忙的作业',
-    jobTypes: { backup: '备份', restore: '恢复', scrub: '数据校验', copy: '复制', move: '迁移存储池', repair: '修复' },
+    jobTypes: { backup: '备份', restore: '恢复', scrub: '数据校验', copy: '复制', move: '迁移存储池', repair: '修复', tiering: '数据分层' },
     throttled: '限速等待',
     stalled: (time: string) => `已挂起 ${time}`,
     idle: '当前没有测得卷或作业的读写。',

@@ -23,6 +23,7 @@ import { useMessages } from '../messages/index.ts';
 import { Alerts, useActiveAlerts } from './alerts.tsx';
 import { Nodes } from './nodes.tsx';
 import { AccessKeys, Buckets, Files } from './object-storage.tsx';
+import { Tiers } from './tiers.tsx';
 
 /** The names of the systems that consist of nodes. */
 export function useClusters(): string[] {
@@ -78,6 +79,7 @@ function ClusterStatus({ system }: { system: string }) {
           </div>
           {pool && <IoHistory system={system} uuid={pool.uuid} pool={pool.uuid} />}
           {pool && <Busiest system={system} pool={pool.uuid} />}
+          {cluster.nodes.some(({ performanceTier }) => performanceTier) && <Tiers system={system} />}
           {zonesOf(cluster.nodes).map(([zone, nodes]) => (
             <Nodes key={zone} title={zone ? t.cluster.datanodesIn(zone) : t.cluster.datanodes} nodes={nodes} {...ofNodes} />
           ))}

@@ -60,6 +60,7 @@ function NodeLine({ node, path, alerts, thresholds }: Of & Judged) {
       <div>
         <strong>{name}</strong> {node.leader && <span className="tag">{t.cluster.leader}</span>}
         {isAway && <span className="tag">{t.cluster.modes[mode]}</span>}
+        {node.throttled && <span className="tag">{t.io.throttled}</span>}
         <p>{node.address}</p>
         {mode === 'maintenance' && state === 'up' && <p>{node.safeToStop ? t.cluster.safe : t.cluster.unsafe}</p>}
         {mode === 'decommissioning' && <p>{t.cluster.remaining(count(node.remainingExtents ?? 0, language))}</p>}
@@ -72,6 +73,7 @@ function NodeLine({ node, path, alerts, thresholds }: Of & Judged) {
           {node.disks.map((disk) => (
             <p key={disk.name} className={disk.failure === null ? undefined : 'error'}>
               {disk.failure === null ? t.cluster.disk(disk.name, bytes(disk.usedBytes), bytes(disk.capacityBytes)) : t.cluster.failedDisk(disk.name, disk.failure)}
+              {node.performanceTier && <> <span className="tag">{disk.performance ? t.tiers.title : t.tiers.capacity}</span></>}
             </p>
           ))}
         </div>

@@ -142,6 +142,8 @@ class ClusterApiTest {
         .contains(":1000000000");
     ask("POST", "/cluster/scan", "", "");
     ask("GET", "/cluster/renewals", "", "");
+    assertThat(ask("GET", "/cluster/tiers", "", ""))
+        .contains("datanode-3", "\"performance\":false");
     ask("POST", "/cluster/approve", "", "{\"ids\": []}");
     ask("POST", "/cluster/accept-clock", "", "");
     for (var method : List.of("POST", "GET", "DELETE")) {

@@ -13,6 +13,8 @@ import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.testing.Slow;
 import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.IOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +32,7 @@ class PinnedVolumesTest {
     try (var cluster = ClusterFixture.start(directory, 1, 1);
         var admin = ClusterAdminClient.open(cluster.nodes().credentials())) {
       cluster.refused(ExitCode.OUT_OF_SPACE, CREATE.formatted("hot", "256M"));
+      assertThat(cluster.lumeo("cluster tiers")).contains("No datanode has a performance tier");
       addFastDisk(cluster, directory.resolve("fast"), 2 * EXTENT);
       await().until(() -> tier(admin) != null);
 
@@ -40,11 +43,38 @@ class PinnedVolumesTest {
       await()
           .until(
               () -> new DatanodeStatus.TierUsage(2 * EXTENT, 0, BLOCK, EXTENT).equals(tier(admin)));
+      assertTierIsShown(cluster);
       cluster.refused(ExitCode.OUT_OF_SPACE, CREATE.formatted("next", "256M"));
       assertThat(cluster.read("hot", 0)).isEqualTo(1);
 
       cluster.lumeo("volume delete hot --now --yes");
       await().untilAsserted(() -> cluster.lumeo(CREATE.formatted("next", "256M")));
+    }
+  }
+
+  private static void assertTierIsShown(ClusterFixture cluster) throws Exception {
+    assertThat(cluster.lumeo("cluster tiers"))
+        .containsPattern("datanode-1 +fast +performance +512 MiB +256 KiB +online")
+        .containsPattern("datanode-1 +512 MiB +0 B +256 KiB +256 MiB +no")
+        .containsPattern("hot +256 KiB +256 KiB +100% +yes");
+    assertThat(cluster.lumeo("cluster status"))
+        .contains("512 MiB valid, 0 B thin, 256 KiB pinned of 256 MiB reserved");
+    assertThat(cluster.lumeo("volume show hot")).containsPattern("performance tier percent: +100");
+    assertThat(get(cluster, "datanode-1", "/metrics"))
+        .containsPattern("lumeofs_disk_performance_tier\\{.*disk=\"fast\".*} 1")
+        .containsPattern("lumeofs_tier_pinned_bytes\\{.*} 262144")
+        .containsPattern("lumeofs_tier_throttled\\{.*} 0");
+    assertThat(get(cluster, "master-1", "/metrics"))
+        .containsPattern(
+            "lumeofs_volume_tier_ratio\\{.*%s.*} 1".formatted(cluster.volume("hot").uuid()));
+    assertThat(get(cluster, "master-1", "/api/v1/nodes"))
+        .contains("\"thick_used_bytes\":262144", "\"throttled\":false");
+  }
+
+  private static String get(ClusterFixture cluster, String name, String path) throws IOException {
+    var node = cluster.nodes().layout().node(name);
+    try (var body = URI.create("http://" + node.endpoint() + path).toURL().openStream()) {
+      return new String(body.readAllBytes(), StandardCharsets.UTF_8);
     }
   }
 

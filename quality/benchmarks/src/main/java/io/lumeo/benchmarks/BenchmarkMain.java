@@ -5,6 +5,7 @@ import io.lumeo.benchmarks.cluster.ErasureCodingBenchmark;
 import io.lumeo.benchmarks.cluster.FairnessBenchmark;
 import io.lumeo.benchmarks.cluster.FilesBenchmark;
 import io.lumeo.benchmarks.cluster.StoreBenchmark;
+import io.lumeo.benchmarks.cluster.TierBenchmark;
 import io.lumeo.benchmarks.disk.DiskBenchmark;
 import io.lumeo.benchmarks.hosts.AgentBenchmark;
 import io.lumeo.benchmarks.hosts.DoctorBenchmark;
@@ -79,6 +80,7 @@ public final class BenchmarkMain {
                       "cluster-operations",
                       "cluster-overload",
                       "cluster-fairness",
+                      "cluster-tiers",
                       "cluster-s3",
                       "cluster-files",
                       "cluster-listing",
@@ -130,6 +132,7 @@ public final class BenchmarkMain {
       case "cluster-operations" -> new ClusterBenchmark(root, scratch).operations();
       case "cluster-overload" -> OverloadBenchmark.run(root);
       case "cluster-fairness" -> FairnessBenchmark.run(root);
+      case "cluster-tiers" -> TierBenchmark.run(root);
       case "cluster-s3" -> S3Benchmark.run(root, scratch);
       case "cluster-files" -> new FilesBenchmark(root, scratch).transfers();
       case "cluster-listing" -> new FilesBenchmark(root, scratch).listing();
@@ -152,7 +155,7 @@ public final class BenchmarkMain {
           throw new IllegalArgumentException(
               ("no part '%s'; there are disk, peers, tls, limits, flushes, mounted, store, erasure, reads, trees, snapshots, open, process, metadata, server, scale, scale-volumes,"
                       + " cluster with its parts cluster-volumes, cluster-operations, cluster-s3,"
-                      + " cluster-overload, cluster-fairness, cluster-files and cluster-listing, and"
+                      + " cluster-overload, cluster-fairness, cluster-tiers, cluster-files and cluster-listing, and"
                       + " hosts with its parts digest, doctor, agent, ssh, transfer")
                   .formatted(name));
     };

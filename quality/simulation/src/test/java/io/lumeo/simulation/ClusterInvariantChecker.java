@@ -191,7 +191,7 @@ final class ClusterInvariantChecker {
           .formatted(node.id(), pinnedBytes, tier.capacityBytes());
     }
     var report = requireNonNull(cluster.datanode(node.id()).status().performance());
-    return PerformanceTierSpace.of(report).shouldDemoteFaster(false)
+    return PerformanceTierSpace.of(report).shouldDemote(false)
         ? "nothing is demoted from the full performance tier of " + node.id()
         : null;
   }

@@ -241,12 +241,11 @@ final class PlantedFaults {
           fault(
               "tiers",
               "a pinned extent is never promoted to the performance tier",
-              new Edit(
-                  "datanode/TierMigrator", "pinned || shouldDemote", "!pinned && shouldDemote")),
+              new Edit("datanode/TierMigrator", ".or(() -> placePinned(movable))", "")),
           fault(
               "tiers",
               "nothing is demoted from a full performance tier",
-              new Edit("datanode/TierMigrator", "(cold || fastDemotion)", "cold")),
+              new Edit("datanode/TierMigrator", "return crowded.isEmpty()", "return true")),
           fault(
               "restore",
               "restored masters reuse pids",

@@ -86,6 +86,15 @@ public final class ClusterCommands {
   }
 
   @Command(
+      name = "tiers",
+      description = "Show each disk's tier, the space of the performance tiers, and throttling.")
+  void tiers(@Mixin ClusterOptions options) throws StorageSystemException, IOException {
+    var report = cluster(options).tiers();
+    var printer = printer(options);
+    printer.document(report, () -> TierReportFormatter.print(report, printer));
+  }
+
+  @Command(
       name = "extents",
       description = "List the extents of a volume or snapshot, with their replicas.")
   void extents(

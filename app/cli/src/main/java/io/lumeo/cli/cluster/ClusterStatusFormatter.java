@@ -78,6 +78,8 @@ final class ClusterStatusFormatter {
                 HumanFormat.bytes(usable.sizeBytes()),
                 usable.replicas()));
     printer.line("raw:      " + space(cluster.space()));
+    TierReportFormatter.summary(cluster.nodes())
+        .ifPresent(line -> printer.line("fast:     " + line));
     printer.line("extents:  " + repairSummary(cluster));
     versions(cluster).ifPresent(line -> printer.line("version:  " + line));
     printer.line("");
@@ -164,6 +166,7 @@ final class ClusterStatusFormatter {
             ? ""
             : ", " + JsonRecordMapper.enumName(mode))
         + (node.asyncWal() ? ", async WAL" : "")
+        + (node.throttled() ? ", throttled" : "")
         + (node.disks().stream().anyMatch(disk -> disk.failure() != null && !disk.isOutOfSpace())
             ? ", disk failed"
             : "")

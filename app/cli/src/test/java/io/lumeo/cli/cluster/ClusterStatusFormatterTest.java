@@ -37,6 +37,8 @@ class ClusterStatusFormatterTest {
             null,
             null,
             null,
+            false,
+            null,
             false);
     return ClusterStatusFormatter.NODES.stream()
         .map(column -> String.valueOf(column.value().apply(node)))

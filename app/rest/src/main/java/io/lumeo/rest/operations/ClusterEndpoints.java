@@ -5,6 +5,7 @@ import static io.lumeo.rest.operations.StorageSystemEndpoints.SYSTEM;
 import io.lumeo.cluster.driver.ClusterView;
 import io.lumeo.cluster.driver.NodeView;
 import io.lumeo.cluster.driver.ScrubView;
+import io.lumeo.cluster.driver.TierReport;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.status.ClusterTime;
@@ -61,6 +62,12 @@ record ClusterEndpoints(StorageSystemRegistry systems) implements EndpointGroup 
             .produces(HttpBodyType.one(ClusterView.class)),
         ApiRoute.of("POST", CLUSTER + "/scan", "recomputes a cluster's space usage", this::scan)
             .produces(HttpBodyType.one(ClusterView.class)),
+        ApiRoute.of(
+                "GET",
+                CLUSTER + "/tiers",
+                "returns the space of a cluster's performance tiers, and each volume's share",
+                call -> ApiResponse.ok(cluster(call).tiers()))
+            .produces(HttpBodyType.one(TierReport.class)),
         ApiRoute.of(
                 "GET",
                 CLUSTER + "/renewals",

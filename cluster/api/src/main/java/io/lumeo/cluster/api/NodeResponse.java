@@ -5,6 +5,7 @@ import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
+import io.lumeo.common.json.OmitIfNull;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +30,8 @@ record NodeResponse(
   /// Datanode-specific fields.
   ///
   /// @param safeToStop whether every chunk has enough current replicas on other live datanodes
+  /// @param throttled whether writers have waited for a demotion from its performance tier within
+  ///   the last minute
   record DatanodeDetails(
       NodeMode mode,
       boolean safeToStop,
@@ -37,7 +40,9 @@ record NodeResponse(
       String zone,
       int chunkCount,
       ClusterStatus.SpaceUsage space,
-      List<DatanodeStatus.DiskStatus> disks) {}
+      List<DatanodeStatus.DiskStatus> disks,
+      @OmitIfNull DatanodeStatus.@Nullable TierUsage performanceTier,
+      boolean throttled) {}
 
   static List<NodeResponse> all(ClusterStatus status) {
     var nodes = new ArrayList<NodeResponse>();
@@ -80,7 +85,9 @@ record NodeResponse(
             reported.zone(),
             datanode.extents(),
             datanode.space(),
-            reported.disks());
+            reported.disks(),
+            reported.tier().orElse(null),
+            cluster.isThrottled(reported.node()));
     var state = state(cluster, datanode.up());
     return new NodeResponse(
         reported.node(), PeerIdentity.Role.DATANODE, reported.address(), state, false, storage);

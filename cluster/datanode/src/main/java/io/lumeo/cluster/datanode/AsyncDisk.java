@@ -94,13 +94,18 @@ final class AsyncDisk {
     return disk.store().capacityBytes();
   }
 
+  /// The part of the capacity for which its file system has space.
+  long usableCapacityBytes() {
+    return disk.store().usableCapacityBytes();
+  }
+
   long freeBytes() {
     return Math.max(0, capacityBytes() - disk.store().usedBytes());
   }
 
   DatanodeStatus.DiskStatus status() {
     long usedBytes = isOnline() ? disk.store().usedBytes() : 0;
-    long usableBytes = isOnline() ? disk.store().usableCapacityBytes() : capacityBytes();
+    long usableBytes = isOnline() ? usableCapacityBytes() : capacityBytes();
     return new DatanodeStatus.DiskStatus(name(), isPerformance(), usableBytes, usedBytes, failure);
   }
 
@@ -228,6 +233,15 @@ final class AsyncDisk {
       LOG.log(Level.ERROR, offlineError().getMessage());
       onFailure.accept(this);
     }
+  }
+
+  /// Takes the disk offline after a failure that leaves it with replicas that the table does not
+  /// know.
+  CompletableFuture<Ack> abandonAfter(ClusterException cause) {
+    if (cause.code() != Code.UNREACHABLE) { // else the datanode is being stopped
+      takeOffline(String.valueOf(cause.getMessage()));
+    }
+    return FutureCombinators.done();
   }
 
   private CompletableFuture<Ack> beginFlush(CompletableFuture<Ack> result) {

@@ -7,7 +7,7 @@ import io.lumeo.cluster.protocol.flow.FlowControlWindow;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
-/// Makes repair, rebalancing and scrubbing yield to clients, without ever stopping them.
+/// Makes repair, rebalancing, tiering and scrubbing yield to clients, without ever stopping them.
 ///
 /// Their window aims at a lower latency than the clients' windows. It therefore shrinks first when
 /// they share a disk or link, also one of another machine, as in LEDBAT (RFC 6817). While this

@@ -119,6 +119,15 @@ public final class Datanode implements RpcHandler {
       long heartbeats,
       long failedHeartbeats) {}
 
+  /// The work of tiering since the start.
+  ///
+  /// @param promotedBytes bytes copied to the performance tier
+  /// @param demotedBytes bytes copied to the capacity tier
+  /// @param throttledNanos the time during which writers have waited for a demotion
+  /// @param throttled whether one has waited within the last minute
+  public record TierCounters(
+      long promotedBytes, long demotedBytes, long throttledNanos, boolean throttled) {}
+
   /// Cumulative timings of one disk.
   ///
   /// @param calls reads, changes and flushes
@@ -144,6 +153,8 @@ public final class Datanode implements RpcHandler {
   private final LongAdder syncedBytes = new LongAdder();
   private final ResyncHandler resyncHandler;
   private final ErasureFragmentHandler fragments;
+  private final ReplicaBlockCounter counts;
+  private final TierThrottle tierThrottle;
   private final TierMigrator tierMigrator;
   private final DatanodeHeartbeatSender reporter;
   private final CompletableFuture<Ack> loaded = new CompletableFuture<>();
@@ -180,17 +191,18 @@ public final class Datanode implements RpcHandler {
     background = new BackgroundIoThrottle(loop, geometry, settings.timings());
     scrubber = new ReplicaScrubber(loop, geometry, table, background);
     readHandler = new ReplicaReadHandler(loop, geometry, table, scrubber);
-    var counts = new ReplicaBlockCounter(loop, table);
+    counts = new ReplicaBlockCounter(loop, table);
     var reservations = new ThickSpaceReserver(geometry, table, counts);
     var placement = new DiskSelector(geometry, table, reservations);
     var mover = new ReplicaMover(loop, geometry, table, placement, reservations);
+    tierThrottle = new TierThrottle(loop, placement, settings.timings());
     var gapTimeout = settings.timings().replica().dividedBy(8);
     commandHandler =
         new ReplicaCommandHandler(
             table,
             mover,
             new ReplicaWriteSession.Context(
-                loop, table, mover, reservations, scrubber, gapTimeout));
+                loop, geometry, table, mover, reservations, scrubber, tierThrottle, gapTimeout));
     var limit = new AsyncRateLimiter(loop);
     var resyncContext =
         new ResyncRound.Context(
@@ -205,7 +217,12 @@ public final class Datanode implements RpcHandler {
             syncedBytes);
     resyncHandler = new ResyncHandler(resyncContext);
     fragments = new ErasureFragmentHandler(resyncContext);
-    tierMigrator = new TierMigrator(loop, geometry, table, placement, mover, scrubber);
+    tierMigrator =
+        new TierMigrator(
+            loop,
+            settings,
+            new TierMigrator.Context(
+                table, placement, mover, counts, scrubber, background, tierThrottle));
     reporter =
         new DatanodeHeartbeatSender(
             loop, network, settings, table, placement, counts, reservations, unopened);
@@ -290,6 +307,14 @@ public final class Datanode implements RpcHandler {
         reporter.failedHeartbeats());
   }
 
+  public TierCounters tierCounters() {
+    return new TierCounters(
+        tierMigrator.promotedBytes(),
+        tierMigrator.demotedBytes(),
+        tierThrottle.waitedNanos(),
+        tierThrottle.hasThrottledRecently());
+  }
+
   /// The bytes that the running or the last scrub has read.
   public long scrubbedBytes() {
     return scrubber.checkedBytes();
@@ -330,10 +355,14 @@ public final class Datanode implements RpcHandler {
     loaded.complete(Ack.OK);
   }
 
+  /// Waits for the block counts, without which every replica would seem full.
   private void startTiering() {
     if (isTiered()) {
-      schedulePeriodic(
-          settings.timings().heartbeat(), settings.timings().heartbeat(), tierMigrator::step);
+      var heartbeat = settings.timings().heartbeat();
+      loop.onComplete(
+          counts.refreshAll(),
+          _ -> schedulePeriodic(heartbeat, heartbeat, tierMigrator::step),
+          loop::fatal);
     }
   }
 

@@ -4,7 +4,9 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
+import io.lumeo.cluster.protocol.status.PerformanceTierSpace;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -27,11 +29,11 @@ final class DiskSelector {
   /// extent, prefers the performance tier, then the fewest replicas per capacity. Falls back to the
   /// emptiest disk.
   AsyncDisk forNew(ReplicaHeader header) throws ClusterException {
-    boolean performance = header.pinned() || !isThinShareFull();
+    boolean spaceInTier = !isThinShareFull();
     return onlineDisks()
         .filter(disk -> availableBytes(disk, header) >= geometry.extentBytes())
         .min(
-            Comparator.comparing((AsyncDisk disk) -> disk.isPerformance() != performance)
+            Comparator.comparing((AsyncDisk disk) -> preference(disk, header, spaceInTier))
                 .thenComparingDouble(
                     disk -> (table.usage(disk).replicas + 1.0) / disk.capacityBytes()))
         .or(() -> emptiest(_ -> true, header, 0))
@@ -75,10 +77,27 @@ final class DiskSelector {
                 .thenComparingLong(AsyncDisk::freeBytes));
   }
 
-  /// The usage of the performance tier, or null if there is none. Pinned replicas reserve space in
-  /// it wherever they are.
+  /// The online disks of the performance tier.
+  List<AsyncDisk> fastDisks() {
+    return onlineDisks().filter(AsyncDisk::isPerformance).toList();
+  }
+
+  /// The space of one fast disk as of now. An unpinned thick replica counts as thin, at full size.
+  PerformanceTierSpace space(AsyncDisk disk) {
+    var usage = table.usage(disk);
+    long pinnedBytes = usage.pinnedReplicas * geometry.extentBytes();
+    return PerformanceTierSpace.of(
+        new DatanodeStatus.TierUsage(
+            disk.usableCapacityBytes(),
+            Math.max(0, reservations.occupiedBytes(disk) - pinnedBytes),
+            usage.pinnedBlocks * geometry.blockBytes(),
+            pinnedBytes));
+  }
+
+  /// The usage of the performance tier. It is null if no fast disk is online, so the masters treat
+  /// a lost tier like none. Pinned replicas reserve space in it wherever they are.
   DatanodeStatus.@Nullable TierUsage tier() {
-    if (table.disks().stream().noneMatch(AsyncDisk::isPerformance)) {
+    if (fastDisks().isEmpty()) {
       return null;
     }
     long validBytes = 0;
@@ -99,6 +118,16 @@ final class DiskSelector {
         (blocks - pinnedBlocks) * geometry.blockBytes(),
         pinnedBlocks * geometry.blockBytes(),
         pinnedReplicas * geometry.extentBytes());
+  }
+
+  /// Lower is better. A new extent bypasses a fast disk that is nearly full.
+  private int preference(AsyncDisk disk, ReplicaHeader header, boolean spaceInTier) {
+    if (!disk.isPerformance()) {
+      return 1;
+    }
+    return header.pinned() || (spaceInTier && space(disk).admitsNew(geometry.extentBytes()))
+        ? 0
+        : 2;
   }
 
   /// Whether another unpinned extent could use space reserved for pinned extents.

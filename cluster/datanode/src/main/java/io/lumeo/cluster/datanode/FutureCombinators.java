@@ -10,6 +10,8 @@ import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 
 /// Combinators for asynchronous steps on the event loop.
 final class FutureCombinators {
@@ -61,6 +63,12 @@ final class FutureCombinators {
     var result = new CompletableFuture<Ack>();
     runRemaining(items, step, result);
     return result;
+  }
+
+  /// Repeats a step while the condition holds, or until it fails.
+  static CompletableFuture<Ack> repeatWhile(BooleanSupplier condition, AsyncSupplier<Ack> step) {
+    var rounds = Stream.generate(() -> step).takeWhile(_ -> condition.getAsBoolean());
+    return forEachSequentially(rounds.iterator(), AsyncSupplier::begin);
   }
 
   /// Processes all items concurrently and waits for all of them.

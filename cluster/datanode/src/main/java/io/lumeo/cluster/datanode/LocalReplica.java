@@ -37,6 +37,11 @@ final class LocalReplica {
   /// Kept only while another datanode copies from here.
   @Nullable ChangedBlockTracker changeTracker;
 
+  /// Its unfinished copy on another disk, while it is moving.
+  @Nullable ReplicaCopy move;
+
+  ReplicaHeat heat = new ReplicaHeat();
+
   /// When the replica was last created, changed or removed, by the loop's clock.
   long touchedNanos;
 
@@ -45,6 +50,9 @@ final class LocalReplica {
   int sharedBlocks;
   int mappedBlocks;
   long reportVersion;
+
+  /// Rises with each attempt to change its bytes.
+  long changes;
 
   /// A lower bound of the held blocks: 0 after blocks may have been freed, until the next count.
   int minBlocks;
@@ -91,6 +99,15 @@ final class LocalReplica {
     return label == null ? AsyncTaskQueue.NO_VOLUME : label.volume();
   }
 
+  /// Takes over the heat of its parent if it replaces it in the same volume. The parent of a clone
+  /// is still in use.
+  void succeed(LocalReplica parent) {
+    if (volume() == parent.volume()) {
+      heat = parent.heat;
+      parent.heat = new ReplicaHeat();
+    }
+  }
+
   /// The index of the latest applied command.
   long commandIndex() {
     return present ? header().commandIndex() : tombstone;
@@ -120,7 +137,8 @@ final class LocalReplica {
         heldBlocks,
         sharedBlocks,
         mappedBlocks,
-        now.label());
+        now.label(),
+        disk().isPerformance() ? Boolean.TRUE : null);
   }
 
   /// Reads, and retries if the replica moved to another disk meanwhile.

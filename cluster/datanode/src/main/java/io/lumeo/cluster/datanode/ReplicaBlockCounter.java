@@ -11,6 +11,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /// Counts the blocks that each replica holds and shares with no older replica. Writes only mark a
@@ -43,6 +44,12 @@ final class ReplicaBlockCounter {
       return FutureCombinators.mapConcurrently(table.disks(), disk -> count(disk, due))
           .thenApply(_ -> Ack.OK);
     });
+  }
+
+  /// Recomputes the counts that are stale now, however many.
+  CompletableFuture<Ack> refreshAll() {
+    var rounds = IntStream.range(0, Math.ceilDiv(table.uncountedReplicas(), BATCH_SIZE) + 1);
+    return FutureCombinators.forEachSequentially(rounds.iterator(), _ -> refresh());
   }
 
   /// Recomputes all stale counts, unless that is already in progress.

@@ -66,7 +66,8 @@ record ReplicaHeader(
   /// The origin of a replica's blocks.
   ///
   /// @param family only replicas of one family share blocks
-  /// @param parent the replica on this disk that it was cloned from, or 0
+  /// @param parent the replica that it was cloned or copied from, or 0; they share blocks only if
+  ///   they are of one family
   /// @param moves the number of moves between disks
   record Lineage(long family, long parent, long moves) {
     /// A placeholder until the replica is placed.

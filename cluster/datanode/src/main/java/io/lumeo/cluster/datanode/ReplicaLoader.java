@@ -1,10 +1,6 @@
 package io.lumeo.cluster.datanode;
 
-import static java.util.concurrent.CompletableFuture.completedFuture;
-
 import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -37,7 +33,8 @@ final class ReplicaLoader {
           }
           return found;
         });
-    return FutureCombinators.recover(listed, failure -> takeOffline(disk, failure, List.of()));
+    return FutureCombinators.recover(
+        listed, failure -> disk.abandonAfter(failure).thenApply(_ -> List.of()));
   }
 
   private static CompletableFuture<Ack> keepNewest(
@@ -60,15 +57,6 @@ final class ReplicaLoader {
 
   private static CompletableFuture<Ack> delete(StoredReplica copy) {
     return FutureCombinators.recover(
-        copy.disk().applyDurably(store -> store.delete(copy.pid())),
-        failure -> takeOffline(copy.disk(), failure, Ack.OK));
-  }
-
-  private static <T> CompletableFuture<T> takeOffline(
-      AsyncDisk disk, ClusterException failure, T fallback) {
-    if (failure.code() != Code.UNREACHABLE) { // else the datanode is being stopped
-      disk.takeOffline(String.valueOf(failure.getMessage()));
-    }
-    return completedFuture(fallback);
+        copy.disk().applyDurably(store -> store.delete(copy.pid())), copy.disk()::abandonAfter);
   }
 }

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.datanode;
 
+import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
@@ -10,16 +11,15 @@ import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ReplicaState;
 import java.lang.System.Logger.Level;
-import java.lang.foreign.MemorySegment;
-import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Creates replicas on disks and moves them between disks. Every method runs in the replica's
-/// queue. The parent's queue is entered second, and a parent has the lower pid, so there is no
-/// deadlock.
+/// Creates replicas on disks and moves them between disks. Methods run in the replica's queue
+/// unless they say otherwise. The parent's queue is entered second, and a parent has the lower pid,
+/// so there is no deadlock.
 ///
 /// A disk that fails during one of these steps may return with a complete copy. That copy's
 /// generation therefore takes no more writes on this datanode, or the copy could hide them.
@@ -41,6 +41,12 @@ final class ReplicaMover {
     CompletableFuture<Optional<byte[]>> get(int block);
   }
 
+  /// Decides when each step of an online move runs.
+  interface Pacer {
+    /// @param step returns the number of blocks that it has copied
+    CompletableFuture<Ack> run(FutureCombinators.AsyncSupplier<Integer> step);
+  }
+
   ReplicaMover(
       EventLoop loop,
       ExtentGeometry geometry,
@@ -56,6 +62,9 @@ final class ReplicaMover {
 
   CompletableFuture<Ack> createEmpty(LocalReplica replica, ReplicaHeader header)
       throws ClusterException {
+    if (replica.move != null) {
+      return FutureCombinators.then(cancelMove(replica), _ -> createEmpty(replica, header));
+    }
     var disk = placement.forNew(header);
     table.usage(disk).replicas++; // spreads the replicas of one batch over the disks
     int thick = header.thin() ? 0 : 1;
@@ -78,6 +87,10 @@ final class ReplicaMover {
                   + " created before its child")
               .formatted(replica.pid, origin));
     }
+    if (replica.move != null) {
+      return FutureCombinators.then(
+          cancelMove(replica), _ -> createChild(replica, header, origin, originGeneration));
+    }
     var parent = table.requireComplete(origin, originGeneration);
     var result =
         parent.queue.submit(() -> {
@@ -86,57 +99,71 @@ final class ReplicaMover {
               ? share(replica, header, parent)
               : copyOrShare(replica, header, parent);
         });
-    return result.thenCompose(copy -> register(replica, copy.disk(), copy.header()));
+    return result
+        .thenCompose(copy -> register(replica, copy.disk(), copy.header()))
+        .thenApply(done -> {
+          replica.succeed(parent);
+          return done;
+        });
   }
 
-  /// Moves a replica from a full disk to one with space for it plus `bytes`. Returns whether it
-  /// moved.
+  /// Moves a replica from a full disk to one with space for it plus `bytes`, or finishes the move
+  /// that is under way. Returns whether it moved.
   CompletableFuture<Boolean> moveToFreeDisk(
       LocalReplica replica, long bytes, BlockSupplier repair) {
     var from = replica.disk();
     var moved =
-        replica
-            .mappedBlocks()
-            .thenCompose(mapped -> {
-              long needed = bytes(mapped) + bytes + geometry.blockBytes();
-              return placement
-                  .other(from, replica.header(), needed)
-                  .map(to -> move(replica, to, repair))
-                  .orElseGet(FutureCombinators::done);
-            });
+        replica.move != null && replica.move.isCurrent()
+            ? finishMove(replica, repair)
+            : cancelMove(replica)
+                .thenCompose(_ -> replica.mappedBlocks())
+                .thenCompose(mapped ->
+                    placement
+                        .other(
+                            from, replica.header(), bytes(mapped) + bytes + geometry.blockBytes())
+                        .map(to ->
+                            beginMove(replica, to).thenCompose(_ -> finishMove(replica, repair)))
+                        .orElseGet(FutureCombinators::done));
     return FutureCombinators.recover(moved, failure -> logMoveFailure(replica, failure))
         .thenApply(_ -> !replica.disk().equals(from));
   }
 
-  /// Moves a replica, which keeps its session. A crash leaves the old copy, the new one or both,
-  /// and the next start keeps the right one.
-  CompletableFuture<Ack> move(LocalReplica replica, AsyncDisk to, BlockSupplier repair) {
+  /// Moves a replica in steps, between which it takes writes. Called outside its queue.
+  ///
+  /// Fails with `STALE` if the move is no longer `useful`, or if the replica is deleted, damaged,
+  /// resynced or moved meanwhile.
+  CompletableFuture<Ack> moveOnline(
+      LocalReplica replica, AsyncDisk to, BooleanSupplier useful, Pacer pacer) {
     var from = replica.disk();
-    var parent = table.find(replica.header().lineage().parent());
-    return replica
-        .flush()
-        .thenCompose(_ ->
-            FutureCombinators.recover(
-                copy(replica, repair, replica.pid, to, parent, replica.header()),
-                Code.FAILED,
-                failure -> {
-                  replica.fence(
-                      new ClusterException(
-                          Code.NO_SESSION,
-                          "a disk failed while extent %d was moving; open the extent again"
-                              .formatted(replica.pid)));
-                  throw failure;
-                }))
-        .thenCompose(copy -> {
-          table.put(replica, to, copy.header());
-          return FutureCombinators.recover(
-              from.applyDurably(store -> store.delete(replica.pid)),
-              failure -> {
-                // The old copy may come back, so this generation must see no more writes.
-                replica.fence(failure);
-                return takeOffline(from, failure);
-              });
+    CompletableFuture<ReplicaCopy> begun =
+        replica.queue.submit(() -> {
+          if (!replica.holds(0) || !replica.disk().equals(from)) {
+            throw overtaken(replica);
+          }
+          return beginMove(replica, to);
         });
+    return begun.thenCompose(copy -> {
+      var copied =
+          FutureCombinators.repeatWhile(
+              copy::hasPendingBlocks,
+              () ->
+                  pacer.run(() ->
+                      inQueue(replica, copy, useful, () -> copy.copyStep(BlockSupplier.NONE))));
+      // Writes wait for the flushes of the last step, which these leave little to do.
+      var moved =
+          copied
+              .thenCompose(_ -> to.flush())
+              .thenCompose(_ -> replica.flush())
+              .thenCompose(_ ->
+                  inQueue(replica, copy, useful, () -> finishMove(replica, BlockSupplier.NONE)));
+      return FutureCombinators.recover(
+          moved,
+          failure ->
+              replica
+                  .queue
+                  .submit(() -> cancelMove(replica))
+                  .thenCompose(_ -> failedFuture(failure)));
+    });
   }
 
   static CompletableFuture<Ack> logMoveFailure(LocalReplica replica, ClusterException cause) {
@@ -158,6 +185,75 @@ final class ReplicaMover {
         });
   }
 
+  private <T> CompletableFuture<T> inQueue(
+      LocalReplica replica,
+      ReplicaCopy copy,
+      BooleanSupplier useful,
+      FutureCombinators.AsyncSupplier<T> step) {
+    return replica.queue.submit(() -> {
+      if (!copy.equals(replica.move) || !copy.isCurrent() || !useful.getAsBoolean()) {
+        throw overtaken(replica);
+      }
+      return step.begin();
+    });
+  }
+
+  private static ClusterException overtaken(LocalReplica replica) {
+    return new ClusterException(
+        Code.STALE, "extent %d has changed, and its move was canceled".formatted(replica.pid));
+  }
+
+  private CompletableFuture<ReplicaCopy> beginMove(LocalReplica replica, AsyncDisk to) {
+    var base = table.nearestAncestor(replica, to);
+    return beginCopy(replica, replica.pid, to, base, replica.header())
+        .thenApply(copy -> {
+          replica.move = copy;
+          return copy;
+        });
+  }
+
+  /// Completes a move; the replica keeps its session. A crash leaves the old copy, the new one or
+  /// both, and the next start keeps the right one.
+  private CompletableFuture<Ack> finishMove(LocalReplica replica, BlockSupplier repair) {
+    var copy = requireNonNull(replica.move);
+    replica.move = null;
+    var from = replica.disk();
+    var finished =
+        replica
+            .flush()
+            .thenCompose(_ -> copy.copyRemaining(repair))
+            .thenCompose(_ ->
+                FutureCombinators.recover(
+                    copy.finish(replica.header()),
+                    Code.FAILED,
+                    failure -> {
+                      replica.fence(
+                          new ClusterException(
+                              Code.NO_SESSION,
+                              "a disk failed while extent %d was moving; open the extent again"
+                                  .formatted(replica.pid)));
+                      throw failure;
+                    }));
+    return copy.orDiscard(finished)
+        .thenCompose(header -> {
+          table.put(replica, copy.target(), header);
+          return FutureCombinators.recover(
+              from.applyDurably(store -> store.delete(replica.pid)),
+              failure -> {
+                // The old copy may come back, so this generation must see no more writes.
+                replica.fence(failure);
+                return from.abandonAfter(failure);
+              });
+        });
+  }
+
+  /// Deletes the unfinished copy of a move, if there is one, so that its pid is free on that disk.
+  private CompletableFuture<Ack> cancelMove(LocalReplica replica) {
+    var copy = replica.move;
+    replica.move = null;
+    return copy == null ? FutureCombinators.done() : copy.discard();
+  }
+
   private CompletableFuture<NewReplica> copyOrShare(
       LocalReplica replica, ReplicaHeader header, LocalReplica parent) {
     return parent
@@ -167,13 +263,23 @@ final class ReplicaMover {
                 .forCopy(parent.disk(), header, bytes(mapped))
                 .map(to ->
                     FutureCombinators.recover(
-                        copy(parent, BlockSupplier.NONE, replica.pid, to, null, header),
+                        copyParent(replica, header, parent, to),
                         failure ->
                             failure.code() == Code.FAILED
                                 ? failedFuture(failure)
                                 : logMoveFailure(replica, failure)
                                     .thenCompose(_ -> share(replica, header, parent))))
                 .orElseGet(() -> share(replica, header, parent)));
+  }
+
+  private CompletableFuture<NewReplica> copyParent(
+      LocalReplica replica, ReplicaHeader header, LocalReplica parent, AsyncDisk to) {
+    var ofChild = header.withLineage(new ReplicaHeader.Lineage(0, parent.pid, 0));
+    return beginCopy(parent, replica.pid, to, null, header)
+        .thenCompose(copy ->
+            copy.orDiscard(
+                copy.copyRemaining(BlockSupplier.NONE).thenCompose(_ -> copy.finish(ofChild))))
+        .thenApply(finished -> new NewReplica(to, finished));
   }
 
   private CompletableFuture<NewReplica> share(
@@ -196,12 +302,11 @@ final class ReplicaMover {
         .thenApply(_ -> result);
   }
 
-  /// Copies `source` to extent `pid` of another disk, which gets `header` when all is durable.
+  /// Creates extent `pid` on another disk, to receive the content of `source`.
   ///
   /// @param base whose blocks the copy shares where they are the same, if it is on that disk
-  private CompletableFuture<NewReplica> copy(
+  private CompletableFuture<ReplicaCopy> beginCopy(
       LocalReplica source,
-      BlockSupplier repair,
       long pid,
       AsyncDisk to,
       @Nullable LocalReplica base,
@@ -213,90 +318,13 @@ final class ReplicaMover {
             : base.queue.submit(() ->
                 create(
                     pid, to, base.isPresent() && base.disk().equals(to) ? base : null, unfinished));
-    return created.thenCompose(result -> {
-      var lineage = result.lineage();
-      var finished =
-          header.withLineage(
-              new ReplicaHeader.Lineage(
-                  lineage.family(), lineage.parent(), header.lineage().moves() + 1));
-      var copied =
-          copyBlocks(source, repair, pid, to, header.thin())
-              .thenCompose(_ -> to.flush())
-              .thenCompose(_ -> to.applyDurably(store -> store.setHeader(pid, finished.encode())));
-      return FutureCombinators.recover(
-          copied.thenApply(_ -> new NewReplica(to, finished)),
-          failure ->
-              FutureCombinators.recover(
-                      to.applyDurably(store -> store.delete(pid)), also -> takeOffline(to, also))
-                  .thenCompose(_ -> failedFuture(failure)));
+    return created.thenCompose(stored -> {
+      var copy = new ReplicaCopy(geometry, reservations, source, pid, to, stored);
+      return copy.orDiscard(copy.prepare()).thenApply(_ -> copy);
     });
-  }
-
-  private CompletableFuture<Ack> copyBlocks(
-      LocalReplica source, BlockSupplier repair, long pid, AsyncDisk to, boolean thin) {
-    return source
-        .mappedBlocks()
-        .thenCompose(wanted ->
-            to.read(store -> store.mappedBlocks(pid))
-                .thenCompose(inherited -> {
-                  var either = (BitSet) wanted.clone();
-                  either.or(inherited);
-                  return FutureCombinators.forEachSequentially(
-                      either.stream().iterator(),
-                      block ->
-                          wanted.get(block)
-                              ? readBlock(source, repair, block)
-                                  .thenCompose(bytes ->
-                                      writeBlock(to, pid, thin, block, bytes, inherited.get(block)))
-                              : to.apply(store ->
-                                  store.zero(pid, offset(block), geometry.blockBytes(), true)));
-                }));
-  }
-
-  private CompletableFuture<byte[]> readBlock(
-      LocalReplica source, BlockSupplier repair, int block) {
-    var read =
-        source
-            .read(store ->
-                Optional.ofNullable(ExtentBlockReader.read(store, geometry, source.pid, block)))
-            .thenCompose(local -> local.isPresent() ? completedFuture(local) : repair.get(block));
-    return FutureCombinators.then(
-        read,
-        bytes ->
-            completedFuture(
-                bytes.orElseThrow(() ->
-                    new ClusterException(
-                        Code.DAMAGED, "extent " + source.pid + " has a damaged block"))));
-  }
-
-  private CompletableFuture<Ack> writeBlock(
-      AsyncDisk to, long pid, boolean thin, int block, byte[] bytes, boolean inherited) {
-    return reservations.changeBlock(
-        to,
-        thin,
-        pid,
-        offset(block),
-        store -> {
-          if (!inherited
-              || !Arrays.equals(bytes, ExtentBlockReader.read(store, geometry, pid, block))) {
-            store.write(pid, offset(block), MemorySegment.ofArray(bytes));
-          }
-        });
-  }
-
-  /// A disk that keeps a copy which the table does not know cannot be trusted with that pid again.
-  private static CompletableFuture<Ack> takeOffline(AsyncDisk disk, ClusterException cause) {
-    if (cause.code() != Code.UNREACHABLE) { // else the datanode is being stopped
-      disk.takeOffline(String.valueOf(cause.getMessage()));
-    }
-    return FutureCombinators.done();
   }
 
   private long bytes(BitSet blocks) {
     return (long) blocks.cardinality() * geometry.blockBytes();
-  }
-
-  private long offset(int block) {
-    return (long) block * geometry.blockBytes();
   }
 }

@@ -48,7 +48,10 @@ final class ReplicaReadHandler {
         read.pid(),
         read.generation(),
         read.sequence(),
-        replica -> readCachedOrFromDisk(replica, read.offset(), read.lengthBytes()));
+        replica -> {
+          replica.heat.onRead(loop.nanos(), geometry, read.offset(), read.lengthBytes());
+          return readCachedOrFromDisk(replica, read.offset(), read.lengthBytes());
+        });
   }
 
   CompletableFuture<BlockBitmap> allocation(GetAllocation request) throws ClusterException {

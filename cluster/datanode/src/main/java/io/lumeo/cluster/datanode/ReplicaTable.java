@@ -8,6 +8,7 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.ReplicaLabel;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -155,6 +156,20 @@ final class ReplicaTable {
     return olderRelatives(replica).get(replica.header().lineage().parent());
   }
 
+  /// The replica on `disk` that most likely has blocks in common with this one: its parent, or else
+  /// the youngest older one of the same volume and slot.
+  @Nullable LocalReplica nearestAncestor(LocalReplica replica, AsyncDisk disk) {
+    var label = replica.header().label();
+    var parent = replicas.get(replica.header().lineage().parent());
+    var olderVersions =
+        replicas.headMap(replica.pid, false).descendingMap().values().stream()
+            .filter(older -> older.isPresent() && isSameSlot(label, older.header().label()));
+    return Stream.concat(Stream.ofNullable(parent), olderVersions)
+        .filter(older -> older.isPresent() && older.disk().equals(disk))
+        .findFirst()
+        .orElse(null);
+  }
+
   /// Records a replica whose header is durable on `disk`.
   void put(LocalReplica replica, AsyncDisk disk, ReplicaHeader header) {
     boolean arrives = !replica.isPresent() || !replica.disk().equals(disk);
@@ -207,6 +222,7 @@ final class ReplicaTable {
   /// Records that a range of a replica may have changed.
   void onChanged(LocalReplica replica, long offset, long lengthBytes) {
     replica.touchedNanos = loop.nanos();
+    replica.changes++;
     recount(replica);
     if (replica.changeTracker != null) {
       replica.changeTracker.recordChange(
@@ -275,6 +291,13 @@ final class ReplicaTable {
         replicas.remove(replica.pid);
       }
     }
+  }
+
+  private static boolean isSameSlot(@Nullable ReplicaLabel one, @Nullable ReplicaLabel other) {
+    return one != null
+        && other != null
+        && one.volume() == other.volume()
+        && one.slot() == other.slot();
   }
 
   private void setMinBlocks(LocalReplica replica, int blocks) {

@@ -12,6 +12,7 @@ import io.lumeo.cluster.protocol.DatanodeRequest.SessionPosition;
 import io.lumeo.cluster.protocol.DatanodeRequest.Write;
 import io.lumeo.cluster.protocol.DatanodeRequest.WriteZeroes;
 import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.store.ExtentStore;
 import java.io.IOException;
 import java.time.Duration;
@@ -43,6 +44,7 @@ final class ReplicaWriteSession {
 
   private long applied;
   private long unflushedBytes;
+  private long unchargedBlocks;
   private long recountedFor;
   private long movedFor;
   private boolean queued;
@@ -56,14 +58,18 @@ final class ReplicaWriteSession {
   /// @param gapTimeout how long a request waits for a missing earlier change
   record Context(
       EventLoop loop,
+      ExtentGeometry geometry,
       ReplicaTable table,
       ReplicaMover mover,
       ThickSpaceReserver reservations,
       ReplicaScrubber scrubber,
+      TierThrottle throttle,
       Duration gapTimeout) {}
 
   /// The number of applied changes and the failure that stopped the batch, if any.
-  private record BatchResult(int count, @Nullable StorageException failure) {}
+  ///
+  /// @param newBlocks the blocks that it has allocated; counted only for the throttle
+  private record BatchResult(int count, long newBlocks, @Nullable StorageException failure) {}
 
   ReplicaWriteSession(Context context, LocalReplica replica, long generation, boolean replaying) {
     this.context = context;
@@ -104,6 +110,7 @@ final class ReplicaWriteSession {
     return awaitApplied(sequence)
         .thenCompose(_ -> {
           replica.disk().activity().onFlush(replica.volume(), unflushedBytes);
+          replica.heat.onFlush(context.loop().nanos(), context.geometry(), unflushedBytes);
           unflushedBytes = 0;
           replaying = false;
           return replica.flush();
@@ -135,13 +142,34 @@ final class ReplicaWriteSession {
     };
   }
 
+  static boolean punches(Mutation change) {
+    return change instanceof WriteZeroes zero && zero.punch();
+  }
+
+  /// Applies one change within a store call.
+  static void apply(ExtentStore store, Mutation change, ThickSpaceReserver.SpaceClaim claim)
+      throws IOException {
+    claim.consume(store, change.pid(), change.offset(), lengthBytes(change), punches(change));
+    switch (change) {
+      case Write write -> store.write(write.pid(), write.offset(), write.data());
+      case WriteZeroes zero ->
+          store.zero(zero.pid(), zero.offset(), zero.lengthBytes(), zero.punch());
+    }
+  }
+
   private void queue() {
     if (!queued && refusal == null && received > applied) {
       queued = true;
-      context
-          .loop()
-          .onComplete(replica.queue.submit(this::applyBatch), _ -> requeue(), this::onBatchFailure);
+      // The demotion that a throttled session waits for may need the replica's queue.
+      var done = replica.queue.submit(this::applyBatch).thenCompose(_ -> awaitThrottle());
+      context.loop().onComplete(done, _ -> requeue(), this::onBatchFailure);
     }
+  }
+
+  private CompletableFuture<Ack> awaitThrottle() {
+    long blocks = unchargedBlocks;
+    unchargedBlocks = 0;
+    return context.throttle().charge(blocks);
   }
 
   private void requeue() {
@@ -166,37 +194,56 @@ final class ReplicaWriteSession {
     boolean flush =
         batch.stream().allMatch(ReplicaWriteSession::wantsFlush)
             || disk.activity().wouldDelayOthers(replica.volume(), bytes);
-    var claim = context.reservations().claim(disk, replica.header().thin(), touchedBlocks(batch));
+    boolean throttled = replica.header().thin() && context.throttle().limits(disk);
+    long blocks = context.reservations().blocks(batch);
+    var claim = context.reservations().claim(disk, replica.header().thin(), blocks);
     return claim
         .change(
             replica.volume(),
             store -> {
-              var outcome = apply(store, batch, claim);
+              var outcome = apply(store, batch, claim, throttled);
               if (flush) {
                 disk.flushNow(store);
               }
               return outcome;
             })
-        .thenCompose(outcome -> {
-          replica.onChanged(flush);
-          batch.forEach(
-              change -> context.table().onChanged(replica, change.offset(), lengthBytes(change)));
-          if (batch.stream().anyMatch(ReplicaWriteSession::punches)) {
-            context.table().onPunched(replica);
-          }
-          for (var change : batch.subList(0, outcome.count())) {
-            disk.activity().onCompleted(writtenBytes(change));
-            unflushedBytes += writtenBytes(change);
-          }
-          advance(outcome.count());
-          if (claim.isExceeded() && recountedFor != applied + 1) {
-            recountedFor = applied + 1;
-            return context.reservations().recount(); // and the change is tried again
-          }
-          return outcome.failure() == null
-              ? FutureCombinators.done()
-              : onRejected(batch.get(outcome.count()), ClusterException.of(outcome.failure()));
-        });
+        .thenCompose(outcome ->
+            onApplied(batch, outcome, flush)
+                .thenCompose(_ -> {
+                  if (claim.isExceeded() && recountedFor != applied + 1) {
+                    recountedFor = applied + 1;
+                    return context.reservations().recount(); // and the change is tried again
+                  }
+                  return outcome.failure() == null
+                      ? FutureCombinators.done()
+                      : onRejected(
+                          batch.get(outcome.count()), ClusterException.of(outcome.failure()));
+                }));
+  }
+
+  /// Acknowledges the applied changes, and repeats them on the target of a move.
+  private CompletableFuture<Ack> onApplied(
+      List<Mutation> batch, BatchResult outcome, boolean flushed) {
+    long changesBefore = replica.changes;
+    replica.onChanged(flushed);
+    batch.forEach(
+        change -> context.table().onChanged(replica, change.offset(), lengthBytes(change)));
+    if (batch.stream().anyMatch(ReplicaWriteSession::punches)) {
+      context.table().onPunched(replica);
+    }
+    var done = batch.subList(0, outcome.count());
+    long now = context.loop().nanos();
+    for (var change : done) {
+      replica.disk().activity().onCompleted(writtenBytes(change));
+      replica.heat.onWrite(now, context.geometry(), change.offset(), writtenBytes(change));
+      unflushedBytes += writtenBytes(change);
+    }
+    unchargedBlocks += outcome.newBlocks();
+    advance(outcome.count());
+    // A change that has met damage may be partly applied.
+    return replica.move == null || outcome.failure() instanceof StorageException.Damaged
+        ? FutureCombinators.done()
+        : replica.move.mirror(done, changesBefore);
   }
 
   private List<Mutation> nextBatch() {
@@ -212,37 +259,32 @@ final class ReplicaWriteSession {
     return batch;
   }
 
-  private long touchedBlocks(List<Mutation> batch) {
-    long blocks = 0;
-    for (var change : batch) {
-      long touched = context.reservations().blocks(change.offset(), lengthBytes(change));
-      blocks += punches(change) ? Math.min(2, touched) : touched; // only its edges are written
-    }
-    return blocks;
-  }
-
   /// Stops early on a slow disk, so that the gateway sees progress.
   private BatchResult apply(
-      ExtentStore store, List<Mutation> batch, ThickSpaceReserver.SpaceClaim claim)
+      ExtentStore store,
+      List<Mutation> batch,
+      ThickSpaceReserver.SpaceClaim claim,
+      boolean countNewBlocks)
       throws IOException {
     long began = context.loop().nanos();
+    long newBlocks = 0;
     for (int i = 0; i < batch.size(); i++) {
       if (i > 0 && context.loop().nanos() - began > BATCH_NANOS) {
-        return new BatchResult(i, null);
+        return new BatchResult(i, newBlocks, null);
       }
       try {
         var change = batch.get(i);
-        claim.consume(store, change.pid(), change.offset(), lengthBytes(change), punches(change));
-        switch (change) {
-          case Write write -> store.write(write.pid(), write.offset(), write.data());
-          case WriteZeroes zero ->
-              store.zero(zero.pid(), zero.offset(), zero.lengthBytes(), zero.punch());
+        if (countNewBlocks) {
+          newBlocks +=
+              store.blocksNeeded(
+                  change.pid(), change.offset(), lengthBytes(change), punches(change));
         }
+        apply(store, change, claim);
       } catch (StorageException.OutOfSpace | StorageException.Damaged e) {
-        return new BatchResult(i, e);
+        return new BatchResult(i, newBlocks, e);
       }
     }
-    return new BatchResult(batch.size(), null);
+    return new BatchResult(batch.size(), newBlocks, null);
   }
 
   private void advance(int count) {
@@ -304,10 +346,6 @@ final class ReplicaWriteSession {
 
   private static long writtenBytes(Mutation change) {
     return punches(change) ? 0 : lengthBytes(change);
-  }
-
-  private static boolean punches(Mutation change) {
-    return change instanceof WriteZeroes zero && zero.punch();
   }
 
   private static boolean wantsFlush(Mutation change) {

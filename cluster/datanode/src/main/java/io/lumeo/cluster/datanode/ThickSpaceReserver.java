@@ -2,9 +2,11 @@ package io.lumeo.cluster.datanode;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.DatanodeRequest.Mutation;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.store.ExtentStore;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /// Prevents thin replicas from using space that is reserved for thick extents.
@@ -65,10 +67,21 @@ final class ThickSpaceReserver {
     return counts.refresh();
   }
 
-  /// How many blocks a range touches.
-  long blocks(long offset, long lengthBytes) {
-    return Math.ceilDiv(offset + lengthBytes, geometry.blockBytes())
-        - offset / geometry.blockBytes();
+  /// The most new blocks that these changes can need. A trim writes only its edges.
+  long blocks(List<Mutation> changes) {
+    long blocks = 0;
+    for (var change : changes) {
+      long end = change.offset() + ReplicaWriteSession.lengthBytes(change);
+      long touched =
+          Math.ceilDiv(end, geometry.blockBytes()) - change.offset() / geometry.blockBytes();
+      blocks += ReplicaWriteSession.punches(change) ? Math.min(2, touched) : touched;
+    }
+    return blocks;
+  }
+
+  /// The space on a disk that is used, or reserved by its thick replicas.
+  long occupiedBytes(AsyncDisk disk) {
+    return disk.capacityBytes() - disk.freeBytes() + unfilledBytes(disk);
   }
 
   /// Disk space claimed for one store call.

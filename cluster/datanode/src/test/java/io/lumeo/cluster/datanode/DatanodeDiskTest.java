@@ -1,12 +1,10 @@
 package io.lumeo.cluster.datanode;
 
 import static io.lumeo.cluster.datanode.DatanodeFixture.BLOCK;
-import static io.lumeo.cluster.datanode.DatanodeFixture.EXTENT;
 import static io.lumeo.cluster.datanode.DatanodeFixture.child;
 import static io.lumeo.cluster.datanode.DatanodeFixture.disk;
 import static io.lumeo.cluster.datanode.DatanodeFixture.fill;
 import static io.lumeo.cluster.datanode.DatanodeFixture.first;
-import static io.lumeo.cluster.datanode.DatanodeFixture.next;
 import static io.lumeo.cluster.datanode.DatanodeFixture.sync;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -20,24 +18,19 @@ import io.lumeo.cluster.protocol.DatanodeRequest.Read;
 import io.lumeo.cluster.protocol.DatanodeRequest.ResyncMode;
 import io.lumeo.cluster.protocol.DatanodeRequest.SessionMode;
 import io.lumeo.cluster.protocol.DatanodeRequest.SetProvisioning;
-import io.lumeo.cluster.protocol.DatanodeRequest.WriteZeroes;
 import io.lumeo.cluster.protocol.ReplicaState;
-import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
-import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// Several disks, two tiers, and disks that fill up or fail.
+/// Several disks, and disks that fill up or fail.
 class DatanodeDiskTest {
-  private static final int[] FULL = IntStream.rangeClosed(1, 16).toArray();
-
   private final DatanodeFixture rig = new DatanodeFixture();
 
   @Test
@@ -262,66 +255,13 @@ class DatanodeDiskTest {
   }
 
   @Test
-  void coldDataIsDemotedWithItsSharing() {
-    var node = twoTiers(8);
-    node.write(first(1, 1), 1, 2, 3);
-    node.write(child(2, 2, 1), 9);
-    node.tell(new WriteZeroes(2, 2, 2, BLOCK, BLOCK, true));
-    assertThat(node.status().performance())
-        .isEqualTo(new DatanodeStatus.TierUsage(8 * EXTENT, 4 * BLOCK, 0, 0));
-    rig.pass(Duration.ofMinutes(11));
-    assertThat(node.store(0).usedBytes()).isZero();
-    assertThat(node.store(1).usedBytes()).isEqualTo(4 * BLOCK);
-    node.tell(fill(2, 2, 3, 3, 4, false));
-    assertThat(node.blocks(2)).containsExactly(9, 0, 3, 4);
-  }
-
-  @Test
-  void aNearlyFullTierDemotesTheColdestImmediately() throws IOException {
-    var node = twoTiers(3);
-    LongStream.rangeClosed(1, 3).forEach(pid -> node.write(first(pid, 1), FULL));
-    rig.pass(Duration.ofSeconds(5));
-    assertThat(node.store(0).headers()).containsOnlyKeys(2L, 3L);
-  }
-
-  @Test
-  void pinnedReplicasArePromotedAndNeverDemoted() {
-    var node = twoTiers(8);
-    node.write(first(1, 1), 1, 2);
-    node.write(new PrepareEntry(2, 1, 0, 0, 0, false, true, SessionMode.FRESH), 3);
-    rig.pass(Duration.ofMinutes(11));
-    assertThat(node.status().performance())
-        .isEqualTo(new DatanodeStatus.TierUsage(8 * EXTENT, 0, BLOCK, EXTENT));
-    node.write(new PrepareEntry(3, 2, 0, 1, 1, false, true, SessionMode.FRESH));
-    node.tell(new SetProvisioning(3, List.of(1L), true, true));
-    rig.pass(Duration.ofSeconds(5));
-    assertThat(node.store(1).usedBytes()).isZero();
-    assertThat(node.blocks(3)).containsExactly(1, 2);
-  }
-
-  @Test
-  void unusedThickReservationsAreDemotedForAPinnedReplica() throws IOException {
-    var node = twoTiers(3);
-    for (long pid = 1; pid <= 3; pid++) {
-      node.write(new PrepareEntry(pid, 1, 0, 0, 0, false, false, SessionMode.FRESH));
-    }
-    node.write(new PrepareEntry(4, 1, 0, 0, 0, false, true, SessionMode.FRESH), 7);
-    rig.pass(Duration.ofSeconds(5));
-
-    assertThat(node.store(0).headers()).containsOnlyKeys(2L, 3L, 4L);
-    assertThat(node.blocks(4)).containsExactly(7);
-  }
-
-  @Test
   void aFullTierRejectsWritesIfTheCapacityDiskHasFailed() {
     var node = twoTiers(3);
     node.write(first(1, 1), 1);
     node.store(0).fill();
     node.store(1).fail();
 
-    assertThat(node.refusal(fill(1, 1, 2, 1, 2, false))).isEqualTo(Code.NO_SESSION);
-    node.write(next(1, 2, SessionMode.REPLAY));
-    assertThat(node.refusal(fill(1, 2, 1, 1, 2, false))).isEqualTo(Code.NO_SPACE);
+    assertThat(node.refusal(fill(1, 1, 2, 1, 2, false))).isEqualTo(Code.NO_SPACE);
     assertThat(node.blocks(1)).containsExactly(1);
   }
 

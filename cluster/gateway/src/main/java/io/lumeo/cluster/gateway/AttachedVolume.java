@@ -50,7 +50,6 @@ public final class AttachedVolume {
   private volatile long sizeBytes;
   private volatile String name;
   private volatile IoLimits ioLimits = IoLimits.NONE;
-  private boolean pinned;
   private int users;
   private boolean detaching;
   private long changes;
@@ -74,7 +73,6 @@ public final class AttachedVolume {
     this.readOnly = granted.readOnly();
     this.branch = granted.branch();
     this.name = granted.name();
-    this.pinned = granted.pinned();
     lease.setWitness(this::witness);
     context.loop().onComplete(lease.ended(), this::abort, this::abort);
   }
@@ -234,7 +232,6 @@ public final class AttachedVolume {
   /// loaded.
   CompletableFuture<Ack> update(MasterRequest.VolumeAttachment attachment) {
     name = attachment.name();
-    pinned = attachment.pinned();
     ioLimits = Objects.requireNonNullElse(attachment.ioLimits(), IoLimits.NONE);
     return context.then(
         table.load(attachment.sizeBytes()),
@@ -448,13 +445,6 @@ public final class AttachedVolume {
   }
 
   private final class AdmissionTarget implements WriteAdmissionController.Target {
-    @Override
-    public boolean isThrottled(PendingWrite change) {
-      return !pinned
-          && !change.punches()
-          && context.datanodes().isThrottled(table.slot(change.piece.slot()));
-    }
-
     @Override
     public void submit(PendingWrite change) {
       writer(change.piece.slot()).submit(change);

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 
-/// A gateway's view of the datanodes: read preference, flow-control windows and write throttling.
+/// A gateway's view of the datanodes: read preference and flow-control windows.
 final class DatanodeTracker {
 
   private final EventLoop loop;
@@ -26,7 +26,6 @@ final class DatanodeTracker {
   private final Map<String, FlowControlWindow> bulkWindows = new HashMap<>();
   private final Map<String, FlowControlWindow> windows = new HashMap<>();
   private List<String> down = List.of();
-  private List<String> throttled = List.of();
   private List<String> asyncWal = List.of();
 
   DatanodeTracker(EventLoop loop, String host, ExtentGeometry geometry, ClusterTimeouts timings) {
@@ -38,7 +37,6 @@ final class DatanodeTracker {
 
   void update(MasterRequest.RenewLeasesReply reply) {
     down = reply.down();
-    throttled = reply.throttled();
     asyncWal = reply.asyncWal();
   }
 
@@ -47,11 +45,13 @@ final class DatanodeTracker {
     avoidedUntil.put(replica.node(), loop.nanos() + avoidNanos);
   }
 
-  /// Orders replicas for reading: responsive ones first, then local ones. Ties rotate by pid, which
-  /// spreads a volume's reads over all datanodes.
-  List<ReplicaLocation> readOrder(ExtentMapEntry slot) {
+  /// Orders replicas for reading: responsive ones first, then local ones. Ties rotate by slot,
+  /// which spreads a volume's reads over all datanodes. The order survives a copy-on-write, so
+  /// reads stay with the datanode that has promoted and cached the data.
+  List<ReplicaLocation> readOrder(String volume, ExtentMapEntry slot) {
     var replicas = new ArrayList<>(slot.current());
-    Collections.rotate(replicas, Long.hashCode(slot.pid()));
+    replicas.sort(Comparator.comparing(ReplicaLocation::node));
+    Collections.rotate(replicas, volume.hashCode() + slot.index());
     replicas.sort(Comparator.comparingInt(this::distance));
     return replicas;
   }
@@ -67,11 +67,6 @@ final class DatanodeTracker {
         .mapToLong(replica -> window(replica, true).sizeBytes(volume))
         .min()
         .orElse(0);
-  }
-
-  boolean isThrottled(ExtentMapEntry slot) {
-    return !throttled.isEmpty()
-        && slot.current().stream().anyMatch(replica -> throttled.contains(replica.node()));
   }
 
   /// Whether every replica is on a datanode with `wal_sync_mode: async`.

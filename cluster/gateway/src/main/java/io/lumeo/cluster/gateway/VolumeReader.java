@@ -98,7 +98,7 @@ final class VolumeReader {
     if (ownSlot.pid() == baseSlot.pid()) {
       return CompletableFuture.completedFuture(new BitSet());
     }
-    var common = new ArrayList<>(context.datanodes().readOrder(ownSlot));
+    var common = new ArrayList<>(context.datanodes().readOrder(lease.id().volume(), ownSlot));
     common.removeIf(replica ->
         ownSlot.generation() == 0
             || baseSlot.generation() == 0
@@ -195,7 +195,7 @@ final class VolumeReader {
     var request = query.request().apply(slot, sequence);
     long bytes = request instanceof DatanodeRequest.Read ? query.piece().lengthBytes() : 0;
     var permit = window.acquire(this, bytes);
-    var replicas = context.datanodes().readOrder(slot);
+    var replicas = context.datanodes().readOrder(lease.id().volume(), slot);
     long sentNanos = context.loop().nanos();
     context
         .loop()

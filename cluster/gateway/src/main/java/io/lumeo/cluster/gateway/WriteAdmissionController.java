@@ -1,13 +1,11 @@
 package io.lumeo.cluster.gateway;
 
 import io.lumeo.cluster.protocol.ClusterException;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
 
 /// Admits the changes of one volume in order, while there is memory to retain them until they are
-/// flushed, and throttles them at a datanode's request. Limits are in blocks; the sizes in comments
-/// assume 256 KiB blocks.
+/// flushed. Limits are in blocks; the sizes in comments assume 256 KiB blocks.
 final class WriteAdmissionController {
   /// A volume is flushed automatically every 16 MiB, and blocks at 64 MiB.
   private static final int FLUSH_BLOCKS = 64;
@@ -18,9 +16,6 @@ final class WriteAdmissionController {
   /// that is stuck cannot stop the others.
   private static final int GATEWAY_BLOCKS = 512;
 
-  /// A throttled volume writes 16 MiB a second.
-  private static final int THROTTLED_BLOCKS_PER_SECOND = 64;
-
   /// The memory held by the changes of all volumes of a gateway.
   static final class MemoryUsage {
     private long heldBytes;
@@ -28,8 +23,6 @@ final class WriteAdmissionController {
 
   /// The receiver of admitted changes.
   interface Target {
-    boolean isThrottled(PendingWrite change);
-
     void submit(PendingWrite change);
 
     void flush();
@@ -42,7 +35,6 @@ final class WriteAdmissionController {
   private final ArrayDeque<PendingWrite> waiting = new ArrayDeque<>();
   private long heldBytes;
   private long bytesSinceFlush;
-  private boolean pausing;
 
   WriteAdmissionController(GatewayContext context, MemoryUsage memory, Target volume) {
     this.context = context;
@@ -63,10 +55,10 @@ final class WriteAdmissionController {
   }
 
   private void admit() {
-    while (!waiting.isEmpty() && !pausing && hasCapacity()) {
+    while (!waiting.isEmpty() && hasCapacity()) {
       dispatch(waiting.remove());
     }
-    if (!waiting.isEmpty() && !pausing) {
+    if (!waiting.isEmpty()) {
       flush();
     }
   }
@@ -82,11 +74,6 @@ final class WriteAdmissionController {
     account(bytes);
     context.loop().onComplete(change.durable, _ -> release(bytes), _ -> release(bytes));
     context.loop().onComplete(change.resolved, _ -> onResolved(bytes), _ -> {});
-    if (volume.isThrottled(change)) {
-      pausing = true;
-      var pause = Duration.ofSeconds(bytes).dividedBy(THROTTLED_BLOCKS_PER_SECOND * blockBytes);
-      context.loop().schedule(pause, this::resume);
-    }
     volume.submit(change);
   }
 
@@ -102,11 +89,6 @@ final class WriteAdmissionController {
       bytesSinceFlush = 0;
       volume.flush();
     }
-  }
-
-  private void resume() {
-    pausing = false;
-    admit();
   }
 
   private void release(long bytes) {

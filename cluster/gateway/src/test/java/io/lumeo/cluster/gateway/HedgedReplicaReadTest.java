@@ -49,6 +49,6 @@ class HedgedReplicaReadTest {
 
   private String preferred() {
     var slot = new ExtentMapEntry(0, 1, 1, false, GatewayFixture.REPLICAS);
-    return gateway.context.datanodes().readOrder(slot).getFirst().node();
+    return gateway.context.datanodes().readOrder("", slot).getFirst().node();
   }
 }

@@ -17,7 +17,7 @@ class WriteAdmissionControllerTest {
 
   @Test
   void aVolumeHoldsAtMost64MibUntilTheyAreDurable() {
-    var admitted = write(100, false);
+    var admitted = write(100);
     assertThat(admitted).hasSize(64);
     admitted.getFirst().durable.complete(Ack.OK);
     gateway.clock.advance(Duration.ofMillis(1));
@@ -26,21 +26,14 @@ class WriteAdmissionControllerTest {
 
   @Test
   void stalledVolumesCannotStopAnother() {
-    write(64, false);
-    write(64, false);
-    assertThat(write(10, false)).hasSize(1);
-  }
-
-  @Test
-  void aThrottledVolumeWrites16MibPerSecond() {
-    var admitted = write(64, true);
-    gateway.clock.advance(Duration.ofMillis(1000));
-    assertThat(admitted).hasSizeBetween(16, 17);
+    write(64);
+    write(64);
+    assertThat(write(10)).hasSize(1);
   }
 
   /// Writes to a new volume, and returns a live list of the admitted writes.
-  private List<PendingWrite> write(int mebibytes, boolean throttled) {
-    var volume = new StalledVolume(throttled, new ArrayList<>());
+  private List<PendingWrite> write(int mebibytes) {
+    var volume = new StalledVolume(new ArrayList<>());
     var admission = new WriteAdmissionController(gateway.context, memory, volume);
     for (int i = 0; i < mebibytes; i++) {
       admission.add(
@@ -50,13 +43,8 @@ class WriteAdmissionControllerTest {
     return volume.admitted();
   }
 
-  private record StalledVolume(boolean throttled, List<PendingWrite> admitted)
+  private record StalledVolume(List<PendingWrite> admitted)
       implements WriteAdmissionController.Target {
-    @Override
-    public boolean isThrottled(PendingWrite change) {
-      return throttled;
-    }
-
     @Override
     public void submit(PendingWrite change) {
       admitted.add(change);

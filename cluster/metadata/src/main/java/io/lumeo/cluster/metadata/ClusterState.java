@@ -55,6 +55,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -257,6 +258,14 @@ public final class ClusterState {
         .map(tables.volumes::get)
         .map(mapper()::info)
         .toList();
+  }
+
+  /// Adds a volume's share in the performance tiers, whose content is not part of this state.
+  ///
+  /// @param isFast tests a datanode id and a pid
+  public VolumeInfo withTierShare(VolumeInfo volume, BiPredicate<String, Long> isFast) {
+    var row = tables.volumes.get(volume.uuid());
+    return row == null ? volume : volume.withTier(mapper().tierShare(row, isFast));
   }
 
   public int volumeCount() {
@@ -580,11 +589,6 @@ public final class ClusterState {
   /// Returns the ids of the datanodes that are down, without visiting the others.
   public List<String> downNodes() {
     return List.copyOf(tables.downNodes);
-  }
-
-  /// Returns the ids of the datanodes that are throttled, without visiting the others.
-  public List<String> throttledNodes() {
-    return List.copyOf(tables.throttledNodes);
   }
 
   /// Returns the status and space usage of each datanode.

@@ -6,11 +6,11 @@ import io.lumeo.cluster.protocol.status.DatanodeStatus;
 /// The masters' metadata for a datanode.
 ///
 /// @param status from its last report; the address is cleared when another datanode reports from it
-/// @param throttled whether its performance tier throttles writers
+/// @param tierFull whether its performance tier is nearly full
 /// @param awaitsReport whether some thin extents count at full size until its next report, even an
 ///   unchanged one
 public record DatanodeMetadata(
-    DatanodeStatus status, boolean up, NodeMode mode, boolean throttled, boolean awaitsReport) {
+    DatanodeStatus status, boolean up, NodeMode mode, boolean tierFull, boolean awaitsReport) {
   public String id() {
     return status.node();
   }

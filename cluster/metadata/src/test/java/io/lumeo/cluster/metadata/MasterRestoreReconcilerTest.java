@@ -213,7 +213,8 @@ class MasterRestoreReconcilerTest {
         1,
         0,
         1,
-        labels.get(extent.pid()));
+        labels.get(extent.pid()),
+        null);
   }
 
   private List<Long> pids(String name) {

@@ -147,12 +147,12 @@ class SpaceAccountingTest {
   }
 
   @Test
-  void throttlingHasHysteresis() {
+  void aFullTierHasHysteresis() {
     var seen = new ArrayList<Boolean>();
     for (int used : new int[] {90, 91, 85, 84, 90}) {
       cluster.node("d1").tier = new DatanodeStatus.TierUsage(100, used, 0, 0);
       cluster.report();
-      seen.add(cluster.state.node("d1").orElseThrow().throttled());
+      seen.add(cluster.state.node("d1").orElseThrow().tierFull());
     }
     assertEquals(List.of(false, true, true, false, false), seen);
   }

@@ -9,6 +9,7 @@ import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.network.TlsRpcTransport;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.cluster.store.CachingExtentStore;
 import io.lumeo.storage.iostat.IoSource;
 import java.io.IOException;
@@ -81,6 +82,7 @@ final class DatanodeBootstrap implements NodeHealthReporter {
             configuration, loop, network, disks.storesByName(), datanode, node.onFatal());
     loop.execute(() -> {
       disks.working().forEach(monitor);
+      stats.monitorThrottle(() -> datanode.tierCounters().throttled());
       datanode.start();
       checked.check();
       CertificateRenewer.start(loop, network, credentials, configuration.masters());
@@ -109,12 +111,17 @@ final class DatanodeBootstrap implements NodeHealthReporter {
     heartbeats.measure(metrics);
     var usage = new TreeMap<String, Double>();
     var failed = new TreeMap<String, Double>();
+    var fast = new TreeMap<String, Double>();
     for (var disk : datanode.status().disks()) {
+      fast.put(disk.name(), disk.performance() ? 1.0 : 0.0);
       usage.put(disk.name(), 100.0 * disk.usedBytes() / Math.max(1, disk.capacityBytes()));
       failed.put(disk.name(), disk.failure() == null ? 0.0 : 1.0);
     }
     metrics.gauges("disk_usage_percent", "Disk usage in percent.", "disk", usage);
     metrics.gauges("disk_failed", "1 if the disk has failed.", "disk", failed);
+    metrics.gauges(
+        "disk_performance_tier", "1 if the disk is in the performance tier.", "disk", fast);
+    datanode.status().tier().ifPresent(tier -> measureTier(metrics, tier));
     var ticks = new TreeMap<String, Double>();
     disks
         .working()
@@ -158,7 +165,41 @@ final class DatanodeBootstrap implements NodeHealthReporter {
     var scrubbed = IoCounters.ofBytes(datanode.scrubbedBytes(), 0);
     sources.add(new IoSource(IoSource.Kind.JOB, cluster, "repair", node, repaired));
     sources.add(new IoSource(IoSource.Kind.JOB, cluster, "scrub", node, scrubbed));
+    if (datanode.status().tier().isPresent()) {
+      long movedBytes =
+          datanode.tierCounters().promotedBytes() + datanode.tierCounters().demotedBytes();
+      var moved = IoCounters.ofBytes(movedBytes, movedBytes);
+      sources.add(new IoSource(IoSource.Kind.JOB, cluster, "tiering", node, moved));
+    }
     return sources;
+  }
+
+  private void measureTier(NodeMetricsBuilder metrics, DatanodeStatus.TierUsage tier) {
+    metrics.gauge(
+        "tier_valid_bytes",
+        "Capacity of the working disks of the performance tier.",
+        tier.validBytes());
+    metrics.gauge(
+        "tier_thin_bytes", "Unpinned data in the performance tier.", tier.thinUsedBytes());
+    metrics.gauge(
+        "tier_pinned_bytes", "Pinned data in the performance tier.", tier.thickUsedBytes());
+    metrics.gauge(
+        "tier_reserved_bytes",
+        "Space that pinned extents reserve in the performance tier.",
+        tier.thickReservedBytes());
+    var counters = datanode.tierCounters();
+    metrics.counter(
+        "tier_promoted_bytes", "Bytes copied to the performance tier.", counters.promotedBytes());
+    metrics.counter(
+        "tier_demoted_bytes", "Bytes copied to the capacity tier.", counters.demotedBytes());
+    metrics.gauge(
+        "tier_throttled",
+        "1 if the performance tier was so full within the last minute that writers waited for a demotion.",
+        counters.throttled() ? 1 : 0);
+    metrics.counter(
+        "tier_throttled_milliseconds",
+        "Time during which writers have waited for a demotion.",
+        counters.throttledNanos() / 1_000_000);
   }
 
   private void measureCaches(NodeMetricsBuilder metrics) {

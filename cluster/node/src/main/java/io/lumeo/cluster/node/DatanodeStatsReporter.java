@@ -13,6 +13,7 @@ import java.util.Deque;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
@@ -31,6 +32,7 @@ final class DatanodeStatsReporter implements RpcTransport {
   private final boolean asyncWal;
   private final Map<String, SlidingWindowRate<DiskTimes>> disks = new TreeMap<>();
   private final Deque<Long> roundTripNanos = new ArrayDeque<>();
+  private BooleanSupplier throttled = () -> false;
 
   DatanodeStatsReporter(EventLoop loop, RpcTransport network, String node, boolean asyncWal) {
     this.loop = loop;
@@ -43,6 +45,10 @@ final class DatanodeStatsReporter implements RpcTransport {
     var recent = new SlidingWindowRate<>(loop, times);
     recent.start();
     disks.put(disk, recent);
+  }
+
+  void monitorThrottle(BooleanSupplier isThrottled) {
+    throttled = isThrottled;
   }
 
   @Override
@@ -92,7 +98,7 @@ final class DatanodeStatsReporter implements RpcTransport {
               roundTrip);
       slowest = total(own) > total(slowest) ? own : slowest;
     }
-    return slowest;
+    return throttled.getAsBoolean() ? slowest.withThrottled(true) : slowest;
   }
 
   private static long total(DatanodeStats stats) {

@@ -36,7 +36,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.ServiceLoader;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /// Assembles and starts a master, and reports its health and metrics.
@@ -234,5 +236,22 @@ final class MasterBootstrap implements NodeHealthReporter {
     metrics.gauge("capacity_bytes", "Total capacity of all healthy disks.", space.validBytes());
     metrics.gauge("allocated_bytes", "Capacity allocated to volumes.", space.allocatedBytes());
     metrics.gauge("reserve_bytes", "Capacity reserved for repair.", space.reserveBytes());
+    var bytes = new TreeMap<String, Double>();
+    var ratios = new TreeMap<String, Double>();
+    for (var volume : master.volumesInPerformanceTier()) {
+      var share = Objects.requireNonNull(volume.tier());
+      bytes.put(volume.uuid(), (double) share.performanceBytes());
+      ratios.put(volume.uuid(), share.ratio());
+    }
+    metrics.gauges(
+        "volume_tier_bytes",
+        "Data of a volume in the performance tier, over all replicas.",
+        "uuid",
+        bytes);
+    metrics.gauges(
+        "volume_tier_ratio",
+        "Fraction of a volume's data that is in the performance tier.",
+        "uuid",
+        ratios);
   }
 }

@@ -1,6 +1,7 @@
 package io.lumeo.cluster.protocol;
 
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
+import io.lumeo.common.json.OmitIfNull;
 import java.lang.foreign.MemorySegment;
 import java.time.Instant;
 import java.util.Arrays;
@@ -275,6 +276,7 @@ public sealed interface DatanodeRequest<R extends Record> extends ClusterRequest
   /// @param heldBlocks the blocks that no older extent on the same disk shares
   /// @param sharedBlocks the held blocks that a newer extent shares and would inherit
   /// @param mappedBlocks all blocks that hold data
+  /// @param performance true if it is in the performance tier, else null; since protocol 1.4
   record ReplicaReport(
       long pid,
       ReplicaState state,
@@ -285,8 +287,9 @@ public sealed interface DatanodeRequest<R extends Record> extends ClusterRequest
       int heldBlocks,
       int sharedBlocks,
       int mappedBlocks,
-      @Nullable ReplicaLabel label) {
-    /// Creates a report for a replica without a label.
+      @Nullable ReplicaLabel label,
+      @OmitIfNull @Nullable Boolean performance) {
+    /// Creates a report for a replica in the capacity tier without a label.
     public ReplicaReport(
         long pid,
         ReplicaState state,
@@ -307,6 +310,7 @@ public sealed interface DatanodeRequest<R extends Record> extends ClusterRequest
           heldBlocks,
           sharedBlocks,
           mappedBlocks,
+          null,
           null);
     }
   }

@@ -60,7 +60,7 @@ public sealed interface MasterRequest<R extends Record> extends ClusterRequest<R
   ///
   /// @param leases the renewed leases; all others are lost
   /// @param down the datanodes that are declared down
-  /// @param throttled the datanodes whose performance tier throttles writers
+  /// @param throttled empty since protocol 1.4, whose datanodes throttle writers themselves
   /// @param asyncWal the datanodes whose disks a client flush need not wait for
   record RenewLeasesReply(
       List<VolumeAttachment> leases,

@@ -90,6 +90,13 @@ public final class ClusterAdmin {
     return ClusterView.of(status.withProblems(problems));
   }
 
+  /// Returns each disk's tier, and the content of the performance tiers.
+  ///
+  /// @throws StorageSystemException.Unreachable if there is no leader
+  public TierReport tiers() throws StorageSystemException {
+    return TierReport.of(masters.status(), masters.volumes(false).volumes());
+  }
+
   /// The TCP ports on which the running gateways serve NBD.
   ///
   /// @throws StorageSystemException.Unreachable if no master responds

@@ -231,6 +231,11 @@ record ClusterInventoryMapper(ClusterStatus status, @Nullable FailoverSocketLink
     fields.put("fewestReplicas", volume.fewestReplicas());
     fields.put("sharedBytes", volume.sharedBytes() < 0 ? null : volume.sharedBytes());
     fields.put("debtBytes", volume.debtBytes());
+    var tier = volume.tier();
+    if (tier != null) {
+      fields.put("performanceTierBytes", tier.performanceBytes());
+      fields.put("performanceTierPercent", Math.round(100 * tier.ratio()));
+    }
     fields.put("gateway", volume.gateway());
     fields.put("basedOn", volume.origin());
     return fields;

@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
 /// @param uri a gateway's NBD URI, with `{name}` for the volume name
 /// @param version the last version reported to the leader: `0.1.0 (protocol 1.1)`
 /// @param asyncWal whether it is a datanode known to have `wal_sync_mode: async`
+/// @param performanceTier the space of a datanode's fast disks; null if it has none
+/// @param throttled whether writers have waited for a demotion from that tier within the last
+///   minute
 public record NodeView(
     String name,
     PeerIdentity.Role role,
@@ -41,7 +44,9 @@ public record NodeView(
     @Nullable Integer volumes,
     @Nullable String uri,
     @Nullable String version,
-    boolean asyncWal) {
+    boolean asyncWal,
+    DatanodeStatus.@Nullable TierUsage performanceTier,
+    boolean throttled) {
   /// Whether the leader can reach the node.
   public enum State {
     UP,
@@ -80,6 +85,8 @@ public record NodeView(
         null,
         null,
         version(name, status),
+        false,
+        null,
         false);
   }
 
@@ -102,7 +109,9 @@ public record NodeView(
         null,
         null,
         version(reported.node(), status),
-        status.hasAsyncWal(reported.node()));
+        status.hasAsyncWal(reported.node()),
+        reported.tier().orElse(null),
+        status.isThrottled(reported.node()));
   }
 
   private static NodeView of(ClusterStatus.GatewayInfo gateway, ClusterStatus status) {
@@ -123,6 +132,8 @@ public record NodeView(
         gateway.volumes(),
         gateway.uri(),
         version(gateway.node(), status),
+        false,
+        null,
         false);
   }
 

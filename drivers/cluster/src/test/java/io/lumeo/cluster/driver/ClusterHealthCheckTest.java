@@ -253,6 +253,7 @@ class ClusterHealthCheckTest {
         0,
         null,
         1,
+        null,
         null);
   }
 

@@ -8,6 +8,7 @@ import io.lumeo.cluster.driver.GatewayComponentCheck;
 import io.lumeo.cluster.driver.NodeView;
 import io.lumeo.cluster.driver.RollingUpgrade;
 import io.lumeo.cluster.driver.ScrubView;
+import io.lumeo.cluster.driver.TierReport;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
@@ -132,6 +133,13 @@ public record ClusterService(SelectedCluster cluster) {
         ? "the repair rate is unlimited"
         : "the repair rate is limited to %s/s per datanode"
             .formatted(HumanFormat.bytes(bytesPerSecond));
+  }
+
+  /// Returns each disk's tier, and the content of the performance tiers.
+  ///
+  /// @throws StorageSystemException if the cluster is unreachable
+  public TierReport tiers() throws StorageSystemException {
+    return cluster.administration().tiers();
   }
 
   /// Returns a datanode's scrub progress.

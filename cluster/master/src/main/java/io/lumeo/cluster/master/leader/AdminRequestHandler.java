@@ -6,6 +6,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.lumeo.cluster.master.lease.VolumeChangeCoordinator;
 import io.lumeo.cluster.master.membership.MembershipManager;
 import io.lumeo.cluster.master.repair.Rebalancer;
+import io.lumeo.cluster.master.repair.ReplicaReportManager;
 import io.lumeo.cluster.master.repair.SpaceScanScheduler;
 import io.lumeo.cluster.master.repair.VolumeSalvageService;
 import io.lumeo.cluster.master.restore.BackupRequestHandler;
@@ -44,6 +45,7 @@ public final class AdminRequestHandler {
   private final SpaceScanScheduler scanScheduler;
   private final BackupRequestHandler backupHandler;
   private final Rebalancer rebalancer;
+  private final ReplicaReportManager reports;
   private final Supplier<ClusterStatus> status;
 
   AdminRequestHandler(
@@ -55,6 +57,7 @@ public final class AdminRequestHandler {
       SpaceScanScheduler scanScheduler,
       BackupRequestHandler backupHandler,
       Rebalancer rebalancer,
+      ReplicaReportManager reports,
       Supplier<ClusterStatus> status) {
     this.term = term;
     this.trust = trust;
@@ -65,14 +68,16 @@ public final class AdminRequestHandler {
     this.scanScheduler = scanScheduler;
     this.backupHandler = backupHandler;
     this.rebalancer = rebalancer;
+    this.reports = reports;
     this.status = status;
   }
 
   CompletableFuture<? extends Record> handle(ClusterAdminRequest<?> request) {
     return switch (request) {
       case ClusterAdminRequest.Submit submit -> changeCoordinator.submit(submit);
-      case ClusterAdminRequest.ListVolumes list -> read(() -> volumes(state, list, false));
-      case ClusterAdminRequest.GetVolumes(var uuids) -> read(() -> volumes(uuids));
+      case ClusterAdminRequest.ListVolumes list ->
+          read(() -> withTierShares(volumes(state, list, false)));
+      case ClusterAdminRequest.GetVolumes(var uuids) -> read(() -> withTierShares(volumes(uuids)));
       case ClusterAdminRequest.ListExtents list -> read(() -> extents(list));
       case ClusterAdminRequest.ListUnreadableExtents(var volume) ->
           read(() -> salvageService.listUnreadable(volume));
@@ -122,6 +127,11 @@ public final class AdminRequestHandler {
   private ClusterAdminRequest.VolumePage volumes(List<String> uuids) {
     var found = uuids.stream().flatMap(uuid -> state.volumeInfo(uuid).stream()).toList();
     return new ClusterAdminRequest.VolumePage(found, state.volumeChangeCount(), false);
+  }
+
+  private ClusterAdminRequest.VolumePage withTierShares(ClusterAdminRequest.VolumePage page) {
+    return new ClusterAdminRequest.VolumePage(
+        reports.withTierShares(page.volumes()), page.sequence(), page.stale());
   }
 
   private ClusterAdminRequest.ExtentPage extents(ClusterAdminRequest.ListExtents list)

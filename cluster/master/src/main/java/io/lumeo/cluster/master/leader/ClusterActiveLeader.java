@@ -49,6 +49,7 @@ import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.status.DatanodeStats;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
+import io.lumeo.cluster.protocol.status.VolumeInfo;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -135,6 +136,7 @@ final class ClusterActiveLeader {
             scanScheduler,
             backupHandler,
             rebalancer,
+            reportManager,
             () ->
                 new ClusterStatusBuilder(settings, term.state(), term.log().status())
                     .buildCurrent(sources));
@@ -142,6 +144,15 @@ final class ClusterActiveLeader {
 
   double heartbeatFailureRatio() {
     return detector.failureRatio();
+  }
+
+  List<VolumeInfo> volumesInPerformanceTier() {
+    if (!reportManager.hasPerformanceTier()) {
+      return List.of();
+    }
+    return reportManager.withTierShares(term.state().volumes(null, Integer.MAX_VALUE)).stream()
+        .filter(volume -> volume.tier() != null && !volume.snapshot() && !volume.trashed())
+        .toList();
   }
 
   CompletableFuture<? extends Record> handle(PeerIdentity from, ClusterRequest<?> request) {
@@ -220,11 +231,7 @@ final class ClusterActiveLeader {
         .renew(request.leases())
         .thenApply(renewed ->
             new MasterRequest.RenewLeasesReply(
-                renewed,
-                masters(),
-                term.state().downNodes(),
-                term.state().throttledNodes(),
-                detector.asyncWalNodes()));
+                renewed, masters(), term.state().downNodes(), List.of(), detector.asyncWalNodes()));
   }
 
   private List<String> masters() {

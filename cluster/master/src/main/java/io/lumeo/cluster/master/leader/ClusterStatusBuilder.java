@@ -165,6 +165,9 @@ public final class ClusterStatusBuilder {
 
     leader.backupHandler().problems().filter(it -> !isMissingData(it)).forEach(problems::add);
     problems.addAll(leader.evictions().problems());
+    datanodeStats.stream()
+        .filter(stats -> Boolean.TRUE.equals(stats.throttled()))
+        .forEach(stats -> problems.add(ClusterProblemFactory.tierThrottled(stats.node())));
     checkSaturation(leader.saturation().datanodes());
     var waiting =
         WaitReasons.count(

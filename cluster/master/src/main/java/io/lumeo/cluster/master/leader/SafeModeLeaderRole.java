@@ -22,8 +22,10 @@ import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
+import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.problem.Problem;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -67,6 +69,11 @@ public final class SafeModeLeaderRole implements LeaderRole {
   @Override
   public double heartbeatFailureRatio() {
     return leader == null ? 0 : leader.heartbeatFailureRatio();
+  }
+
+  @Override
+  public List<VolumeInfo> volumesInPerformanceTier() {
+    return leader == null ? List.of() : leader.volumesInPerformanceTier();
   }
 
   @Override

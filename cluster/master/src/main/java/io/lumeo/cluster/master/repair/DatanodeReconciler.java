@@ -26,6 +26,7 @@ final class DatanodeReconciler {
   private final ReplicaRepairer repairer;
   private final String node;
   private ExtentIdBitmap present = new ExtentIdBitmap();
+  private ExtentIdBitmap inPerformanceTier = new ExtentIdBitmap();
 
   /// Extents whose first open was abandoned after it had created an empty replica. That replica is
   /// not current, so the state does not track its provisioning, but it may reserve space.
@@ -51,10 +52,20 @@ final class DatanodeReconciler {
   /// Clears the known replicas before a full listing.
   void reset() {
     present = new ExtentIdBitmap();
+    inPerformanceTier = new ExtentIdBitmap();
     missingScanIndex = -1;
   }
 
+  boolean isInPerformanceTier(long pid) {
+    return inPerformanceTier.contains(pid);
+  }
+
   void onReport(DatanodeRequest.ReplicaReport report) {
+    if (Boolean.TRUE.equals(report.performance())) {
+      inPerformanceTier.add(report.pid());
+    } else {
+      inPerformanceTier.remove(report.pid());
+    }
     if (report.state() == ReplicaState.ABSENT) {
       present.remove(report.pid());
     } else {

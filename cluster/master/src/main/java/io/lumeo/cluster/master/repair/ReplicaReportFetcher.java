@@ -58,6 +58,14 @@ final class ReplicaReportFetcher {
     }
   }
 
+  boolean hasPerformanceTier() {
+    return lastStatus.performance() != null;
+  }
+
+  boolean isInPerformanceTier(long pid) {
+    return reconciler.isInPerformanceTier(pid);
+  }
+
   /// Fetches and commits all changes so far.
   CompletableFuture<Ack> refresh() {
     fetch =

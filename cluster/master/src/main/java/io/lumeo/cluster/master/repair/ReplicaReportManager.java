@@ -4,6 +4,8 @@ import io.lumeo.cluster.master.term.ClusterFutures;
 import io.lumeo.cluster.master.term.LeaderTermContext;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
+import io.lumeo.cluster.protocol.status.VolumeInfo;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -36,6 +38,25 @@ public final class ReplicaReportManager {
     return ClusterFutures.collectFailures(
             up.keySet(), node -> Objects.requireNonNull(up.get(node)).refresh())
         .thenApply(_ -> Ack.OK);
+  }
+
+  /// Adds each volume's share in the performance tiers, as of the last reports.
+  public List<VolumeInfo> withTierShares(List<VolumeInfo> volumes) {
+    return hasPerformanceTier()
+        ? volumes.stream()
+            .map(it -> term.state().withTierShare(it, this::isInPerformanceTier))
+            .toList()
+        : volumes;
+  }
+
+  /// Whether any datanode has reported a working performance tier.
+  public boolean hasPerformanceTier() {
+    return fetchers.values().stream().anyMatch(ReplicaReportFetcher::hasPerformanceTier);
+  }
+
+  private boolean isInPerformanceTier(String node, long pid) {
+    var fetcher = fetchers.get(node);
+    return fetcher != null && fetcher.isInPerformanceTier(pid);
   }
 
   private ReplicaReportFetcher fetcherFor(DatanodeStatus status) {

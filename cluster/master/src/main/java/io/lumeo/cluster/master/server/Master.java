@@ -33,11 +33,13 @@ import io.lumeo.cluster.protocol.RpcTransport;
 import io.lumeo.cluster.protocol.files.FileListingPage;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.status.EnrolledPeer;
+import io.lumeo.cluster.protocol.status.VolumeInfo;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -165,6 +167,11 @@ public final class Master implements RpcHandler, CertificateAuthorizer {
   /// Looks up a version in this master's state, which may be stale.
   public CompletableFuture<Optional<FileVersion>> fileVersion(long id) {
     return fileQueries.run(files -> files.version(id));
+  }
+
+  /// Returns the volumes with data in a performance tier. Only the leader knows any.
+  public List<VolumeInfo> volumesInPerformanceTier() {
+    return leader == null ? List.of() : leader.role().volumesInPerformanceTier();
   }
 
   /// Returns metrics that are at most 100 ms old. May be called from any thread.

@@ -114,7 +114,7 @@ public final class MasterStateSnapshotCodec {
 
     private void writeNode(DatanodeRow node) {
       ProtocolRecordCodec.write(out.number(node.index), node.status());
-      out.flag(node.up).constant(node.mode).flag(node.throttled);
+      out.flag(node.up).constant(node.mode).flag(node.tierFull);
     }
 
     private void writeExtent(ExtentRow extent) {
@@ -271,7 +271,7 @@ public final class MasterStateSnapshotCodec {
       var node = new DatanodeRow(in.integer(), tables.geometry, ProtocolRecordCodec.readStatus(in));
       node.up = in.flag();
       node.mode = in.constant(NodeMode.values());
-      node.throttled = in.flag();
+      node.tierFull = in.flag();
       tables.add(node);
     }
 

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Chooses datanodes for replicas, without modifying the state. Among datanodes with free space it
 /// prefers, in order: the local one if the volume has no replica there, a new zone, a new host, the
-/// parent's datanode, an unthrottled one, the least utilized, and the lowest id.
+/// parent's datanode, one whose performance tier is not nearly full, the least utilized, and the
+/// lowest id.
 public final class ReplicaPlacementPolicy {
   private static final String NO_SPACE =
       "no other datanode has enough free space; add a disk or a datanode, or delete volumes";
@@ -283,7 +284,7 @@ public final class ReplicaPlacementPolicy {
     long rank = local && node.isLocalTo(extent.lineage) ? 0 : 1;
     rank = (rank << Integer.SIZE) + colocationScore(node, others);
     rank = rank * 2 + (holdsParent(node, extent) ? 0 : 1);
-    return rank * 2 + (node.throttled ? 1 : 0);
+    return rank * 2 + (node.tierFull ? 1 : 0);
   }
 
   private static boolean meets(DatanodeRow node, SpaceRequirement requirement) {

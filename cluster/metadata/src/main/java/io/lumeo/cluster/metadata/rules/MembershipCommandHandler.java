@@ -55,8 +55,7 @@ public final class MembershipCommandHandler {
       }
     }
     var tier = node.space.tier();
-    node.throttled = tier != null && tier.shouldThrottle(node.throttled);
-    tables.index(node);
+    node.tierFull = tier != null && tier.shouldThrottle(node.tierFull);
   }
 
   /// Marks a datanode as up or down.

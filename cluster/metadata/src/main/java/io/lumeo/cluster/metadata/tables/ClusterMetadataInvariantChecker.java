@@ -174,7 +174,7 @@ public final class ClusterMetadataInvariantChecker {
   private static List<Object> derived(ClusterMetadataTables tables) {
     var all = new ArrayList<Object>();
     all.add(tables.accounting.toString());
-    all.add(List.of(tables.visibleVolumes, tables.downNodes, tables.throttledNodes));
+    all.add(List.of(tables.visibleVolumes, tables.downNodes));
     all.add(List.of(tables.volumeMemoryBytes, tables.files.liveBytes, tables.files.garbageBytes));
     tables.nodes.values().forEach(node -> all.add(node.toString()));
     tables.volumes.values().forEach(row -> all.add(row.active.toString()));

@@ -12,6 +12,8 @@ import io.lumeo.cluster.protocol.status.VolumeInfo;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
+import java.util.function.BiPredicate;
+import org.jspecify.annotations.Nullable;
 
 /// Converts mutable rows to immutable query results.
 public final class ClusterMetadataRowMapper {
@@ -53,7 +55,26 @@ public final class ClusterMetadataRowMapper {
         debtBytes,
         holder == null ? null : holder.gateway(),
         fewest,
-        row.holders().equals(VolumeHolders.NONE) ? null : row.holders());
+        row.holders().equals(VolumeHolders.NONE) ? null : row.holders(),
+        null);
+  }
+
+  /// Returns the volume's share in the performance tiers, or null if it has none.
+  public VolumeInfo.@Nullable TierShare tierShare(
+      ClusterVolumeRow row, BiPredicate<String, Long> isFast) {
+    long fastBlocks = 0;
+    long blocks = 0;
+    for (var extent : row.slots) {
+      for (var node : tables.current(extent)) {
+        int mapped = PackedReplicaState.mappedBlocks(extent.replicas[extent.replicaIndex(node)]);
+        blocks += mapped;
+        fastBlocks += isFast.test(node.id(), extent.pid) ? mapped : 0;
+      }
+    }
+    long blockBytes = tables.geometry.blockBytes();
+    return fastBlocks == 0
+        ? null
+        : new VolumeInfo.TierShare(fastBlocks * blockBytes, blocks * blockBytes);
   }
 
   public ExtentMapEntry slot(ClusterVolumeRow row, int index) {

@@ -52,7 +52,6 @@ public final class ClusterMetadataTables {
   public final TreeSet<String> visibleVolumes = new TreeSet<>();
 
   public final TreeSet<String> downNodes = new TreeSet<>();
-  public final TreeSet<String> throttledNodes = new TreeSet<>();
 
   /// The revocation count of each peer.
   public final TreeMap<PeerIdentity, Integer> enrolled =
@@ -165,13 +164,11 @@ public final class ClusterMetadataTables {
     nodes.remove(node.id());
     accounting.setNode(node.index, null);
     downNodes.remove(node.id());
-    throttledNodes.remove(node.id());
   }
 
-  /// Reindexes a datanode after a change of its liveness or throttling.
-  public void index(DatanodeRow node) {
+  /// Reindexes a datanode after a change of its liveness.
+  private void index(DatanodeRow node) {
     setMember(downNodes, node.id(), !node.up);
-    setMember(throttledNodes, node.id(), node.throttled);
   }
 
   /// Modifies a datanode and recomputes the health of its extents.

@@ -23,7 +23,7 @@ public final class DatanodeRow {
 
   public boolean up = true;
   public NodeMode mode = NodeMode.IN_SERVICE;
-  public boolean throttled;
+  public boolean tierFull;
 
   public DatanodeRow(int index, ExtentGeometry geometry, DatanodeStatus status) {
     this.index = index;
@@ -56,7 +56,7 @@ public final class DatanodeRow {
   }
 
   public DatanodeMetadata view() {
-    return new DatanodeMetadata(status(), up, mode, throttled, !unreported.isEmpty());
+    return new DatanodeMetadata(status(), up, mode, tierFull, !unreported.isEmpty());
   }
 
   /// Dumps the derived state for [ClusterMetadataInvariantChecker].

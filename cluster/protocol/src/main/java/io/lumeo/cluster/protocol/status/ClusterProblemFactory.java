@@ -138,6 +138,10 @@ public final class ClusterProblemFactory {
     return problem(ProblemCode.DATANODES_SATURATED, Map.of("nodes", nodes));
   }
 
+  public static Problem tierThrottled(String node) {
+    return problem(ProblemCode.TIER_THROTTLED, Map.of("node", node));
+  }
+
   public static Problem datanodeDecommissioned(String node) {
     return problem(ProblemCode.DATANODE_DECOMMISSIONED, Map.of("node", node));
   }

@@ -131,6 +131,11 @@ public record ClusterStatus(
     return datanodeStats(node).filter(DatanodeStats::asyncWal).isPresent();
   }
 
+  /// Whether writers have waited for a demotion on a datanode within the last minute.
+  public boolean isThrottled(String node) {
+    return datanodeStats(node).map(DatanodeStats::throttled).orElse(false);
+  }
+
   public record NodeVersion(String node, SoftwareVersion software) {}
 
   /// The status of a datanode.

@@ -1,5 +1,8 @@
 package io.lumeo.cluster.protocol.status;
 
+import io.lumeo.common.json.OmitIfNull;
+import org.jspecify.annotations.Nullable;
+
 /// A datanode's WAL mode and recent latencies. The leader keeps only the latest values, in memory.
 /// A latency is 0 if there were too few samples.
 ///
@@ -10,6 +13,8 @@ package io.lumeo.cluster.protocol.status;
 /// @param readWaitMicros the mean time that a read waited for one of the `read_threads`
 /// @param writeWaitMicros the mean time that a write waited because of `max_concurrent_writes`
 /// @param roundTripMicros the minimum round-trip time of recent heartbeats
+/// @param throttled true if writers have waited for a demotion from its performance tier within the
+///   last minute, else null; since protocol 1.4
 public record DatanodeStats(
     String node,
     boolean asyncWal,
@@ -17,4 +22,38 @@ public record DatanodeStats(
     long diskMicros,
     long readWaitMicros,
     long writeWaitMicros,
-    long roundTripMicros) {}
+    long roundTripMicros,
+    @OmitIfNull @Nullable Boolean throttled) {
+  /// Creates the statistics of a datanode that does not throttle writers.
+  public DatanodeStats(
+      String node,
+      boolean asyncWal,
+      String slowestDisk,
+      long diskMicros,
+      long readWaitMicros,
+      long writeWaitMicros,
+      long roundTripMicros) {
+    this(
+        node,
+        asyncWal,
+        slowestDisk,
+        diskMicros,
+        readWaitMicros,
+        writeWaitMicros,
+        roundTripMicros,
+        null);
+  }
+
+  /// Returns a copy that says whether the datanode throttles writers.
+  public DatanodeStats withThrottled(@Nullable Boolean throttled) {
+    return new DatanodeStats(
+        node,
+        asyncWal,
+        slowestDisk,
+        diskMicros,
+        readWaitMicros,
+        writeWaitMicros,
+        roundTripMicros,
+        throttled);
+  }
+}

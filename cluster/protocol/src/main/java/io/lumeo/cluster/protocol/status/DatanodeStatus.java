@@ -1,6 +1,7 @@
 package io.lumeo.cluster.protocol.status;
 
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// The status that a datanode sends with each heartbeat. Sizes are in bytes.
@@ -9,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /// @param incarnation changes with every restart
 /// @param version increases whenever a replica report changes
 /// @param thinUsedBytes the space used by the replicas that the datanode considers thin
-/// @param performance null without a performance tier
+/// @param performance null if no disk of the performance tier is online
 public record DatanodeStatus(
     String node,
     String address,
@@ -20,6 +21,18 @@ public record DatanodeStatus(
     long thinUsedBytes,
     List<DiskStatus> disks,
     @Nullable TierUsage performance) {
+
+  /// Returns the usage of the performance tier, which is zero if all its disks have failed. Empty
+  /// if the datanode has no such disk.
+  public Optional<TierUsage> tier() {
+    return Optional.ofNullable(performance)
+        .or(() ->
+            disks.stream()
+                .filter(DiskStatus::performance)
+                .findAny()
+                .map(_ -> new TierUsage(0, 0, 0, 0)));
+  }
+
   /// The status of a datanode's disk.
   ///
   /// @param capacityBytes less than configured if its file system lacks the space

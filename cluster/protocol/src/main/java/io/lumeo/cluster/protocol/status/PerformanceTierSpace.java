@@ -13,8 +13,8 @@ public record PerformanceTierSpace(
     DatanodeStatus.TierUsage report, long pinnedBytes, long plannedBytes, long inFlightBytes) {
   private static final int THROTTLE_BELOW_FREE_PERCENT = 10;
   private static final int RELEASE_ABOVE_FREE_PERCENT = 15;
-  private static final int FAST_DEMOTION_START_PERCENT = 89;
-  private static final int FAST_DEMOTION_STOP_PERCENT = 85;
+  private static final int DEMOTION_START_PERCENT = 89;
+  private static final int DEMOTION_STOP_PERCENT = 85;
   private static final int MAX_PINNED_PERCENT = 80;
 
   /// Creates an instance from the report alone.
@@ -50,9 +50,9 @@ public record PerformanceTierSpace(
     return Math.max(0, thinValidBytes() - thinAllocatedBytes());
   }
 
-  /// Whether to throttle writes to unpinned volumes. Throttling starts below 10% free, ends above
-  /// 15%, and always applies when nothing is free. It slows writers but never stops them, however
-  /// much is pinned.
+  /// Whether unpinned data must not grow faster than it is demoted. That starts below 10% free,
+  /// ends above 15%, and always applies when nothing is free. The masters then prefer other
+  /// datanodes for new extents, so the result must be the same in every release.
   public boolean shouldThrottle(boolean throttledBefore) {
     long free = thinFreeBytes() * 100;
     return !admitsThin()
@@ -61,12 +61,33 @@ public record PerformanceTierSpace(
             : free < THROTTLE_BELOW_FREE_PERCENT * thinValidBytes());
   }
 
-  /// Whether to speed up demotion to the capacity tier. Starts above 89% used and ends below 85%.
-  public boolean shouldDemoteFaster(boolean fasterBefore) {
+  /// Whether to demote data to the capacity tier. Starts above 89% used and ends below 85%.
+  public boolean shouldDemote(boolean demotingBefore) {
     long used = report.thinUsedBytes() * 100;
-    return fasterBefore
-        ? used > 0 && used >= FAST_DEMOTION_STOP_PERCENT * thinValidBytes()
-        : used > FAST_DEMOTION_START_PERCENT * thinValidBytes();
+    return demotingBefore
+        ? used > 0 && used >= DEMOTION_STOP_PERCENT * thinValidBytes()
+        : used > DEMOTION_START_PERCENT * thinValidBytes();
+  }
+
+  /// Whether this much unpinned data may be promoted. It must leave the usage where demotion ends,
+  /// so that a promotion never causes one.
+  public boolean admitsPromotion(long bytes) {
+    return (thinAllocatedBytes() + bytes) * 100 < DEMOTION_STOP_PERCENT * thinValidBytes();
+  }
+
+  /// Whether a new unpinned extent of this size may start in the tier.
+  public boolean admitsNew(long bytes) {
+    return thinFreeBytes() >= bytes && !shouldThrottle(false);
+  }
+
+  /// Returns the space that demoting all unpinned data would leave.
+  public PerformanceTierSpace withoutThinData() {
+    return new PerformanceTierSpace(
+        new DatanodeStatus.TierUsage(
+            report.validBytes(), 0, report.thickUsedBytes(), report.thickReservedBytes()),
+        pinnedBytes,
+        plannedBytes,
+        0);
   }
 
   /// Whether the tier accepts more thin data. Writers are throttled before this becomes false.

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// @param gateway the lease holder, or null
 /// @param fewestReplicas the lowest number of current replicas up among its extents
 /// @param holders null if it never had one, or from a master before protocol 1.3
+/// @param tier null if none of its data is known to be in a performance tier; since protocol 1.4
 public record VolumeInfo(
     String uuid,
     String name,
@@ -37,7 +38,39 @@ public record VolumeInfo(
     long debtBytes,
     @Nullable String gateway,
     int fewestReplicas,
-    @OmitIfNull @Nullable VolumeHolders holders) {
+    @OmitIfNull @Nullable VolumeHolders holders,
+    @OmitIfNull @Nullable TierShare tier) {
+
+  /// The part of a volume's data that is in a performance tier. Both sizes include all replicas,
+  /// and the data that it shares with other volumes.
+  public record TierShare(long performanceBytes, long totalBytes) {
+    /// Returns the part from 0 to 1.
+    public double ratio() {
+      return (double) performanceBytes / Math.max(1, totalBytes);
+    }
+  }
+
+  /// Returns a copy with its share in the performance tier.
+  public VolumeInfo withTier(@Nullable TierShare tier) {
+    return new VolumeInfo(
+        uuid,
+        name,
+        snapshot,
+        trashed,
+        sizeBytes,
+        options,
+        origin,
+        createdAt,
+        tags,
+        sharedBytes,
+        uniqueBytes,
+        mappedBytes,
+        debtBytes,
+        gateway,
+        fewestReplicas,
+        holders,
+        tier);
+  }
 
   /// Its holders, never null.
   public VolumeHolders holdersOrNone() {

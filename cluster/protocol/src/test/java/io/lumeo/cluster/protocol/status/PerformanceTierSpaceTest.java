@@ -30,12 +30,12 @@ class PerformanceTierSpaceTest {
   }
 
   @Test
-  void fastDemotionHasHysteresis() {
-    assertFalse(tier(100, 89, 0, 0).shouldDemoteFaster(false));
-    assertTrue(tier(100, 90, 0, 0).shouldDemoteFaster(false));
-    assertTrue(tier(100, 85, 0, 0).shouldDemoteFaster(true));
-    assertFalse(tier(100, 84, 0, 0).shouldDemoteFaster(true));
-    assertTrue(tier(0, 1, 0, 0).shouldDemoteFaster(false));
+  void demotionHasHysteresis() {
+    assertFalse(tier(100, 89, 0, 0).shouldDemote(false));
+    assertTrue(tier(100, 90, 0, 0).shouldDemote(false));
+    assertTrue(tier(100, 85, 0, 0).shouldDemote(true));
+    assertFalse(tier(100, 84, 0, 0).shouldDemote(true));
+    assertTrue(tier(0, 1, 0, 0).shouldDemote(false));
   }
 
   @ParameterizedTest

@@ -1,0 +1,229 @@
+package io.lumeo.cluster.datanode;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.DatanodeRequest.Mutation;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.ReplicaState;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+
+/// An unfinished copy of a replica on another disk of the same datanode.
+///
+/// Outside its pending blocks, the copy equals the source. The session keeps that true by
+/// [mirroring][#mirror] its writes, so one pass suffices however fast clients write. Any other
+/// change makes the copy [outdated][#isCurrent]. Every method runs in the source's queue.
+final class ReplicaCopy {
+  /// Writes to the source wait for one step of at most so many blocks.
+  static final int STEP_BLOCKS = 8;
+
+  private final ExtentGeometry geometry;
+  private final ThickSpaceReserver reservations;
+  private final LocalReplica source;
+  private final AsyncDisk from;
+  private final long resets;
+  private final long pid;
+  private final AsyncDisk to;
+  private final ReplicaHeader unfinished;
+  private final BitSet pending = new BitSet();
+
+  /// The blocks that it shares with the replica that it was cloned from.
+  private final BitSet inherited = new BitSet();
+
+  /// The value of [LocalReplica#changes] that the copy reflects.
+  private long changes;
+
+  /// @param unfinished the header with which extent `pid` was just created on `to`
+  ReplicaCopy(
+      ExtentGeometry geometry,
+      ThickSpaceReserver reservations,
+      LocalReplica source,
+      long pid,
+      AsyncDisk to,
+      ReplicaHeader unfinished) {
+    this.geometry = geometry;
+    this.reservations = reservations;
+    this.source = source;
+    this.from = source.disk();
+    this.resets = source.resets();
+    this.changes = source.changes;
+    this.pid = pid;
+    this.to = to;
+    this.unfinished = unfinished;
+  }
+
+  AsyncDisk target() {
+    return to;
+  }
+
+  /// Finds the blocks to copy, and drops the inherited ones that the source lacks. Called first.
+  CompletableFuture<Ack> prepare() {
+    return source
+        .mappedBlocks()
+        .thenAccept(pending::or)
+        .thenCompose(_ -> to.read(store -> store.mappedBlocks(pid)))
+        .thenCompose(mapped -> {
+          inherited.or(mapped);
+          mapped.andNot(pending);
+          return FutureCombinators.forEachSequentially(
+              mapped.stream().iterator(),
+              block ->
+                  to.apply(store -> store.zero(pid, offset(block), geometry.blockBytes(), true)));
+        });
+  }
+
+  /// Whether the source is intact, and has seen no change that the copy has missed.
+  boolean isCurrent() {
+    return source.isPresent()
+        && source.header().state() == ReplicaState.COMPLETE
+        && source.resets() == resets
+        && source.changes == changes;
+  }
+
+  boolean hasPendingBlocks() {
+    return !pending.isEmpty();
+  }
+
+  /// Copies the next blocks, and returns their number. They are read concurrently, so that a busy
+  /// hard disk needs one seek for all.
+  CompletableFuture<Integer> copyStep(ReplicaMover.BlockSupplier repair) {
+    var blocks = pending.stream().limit(STEP_BLOCKS).boxed().toList();
+    return FutureCombinators.mapConcurrently(blocks, block -> readBlock(repair, block))
+        .thenCompose(contents ->
+            FutureCombinators.forEachSequentially(
+                IntStream.range(0, blocks.size()).iterator(),
+                index -> writeBlock(blocks.get(index), contents.get(index))))
+        .thenApply(_ -> blocks.size());
+  }
+
+  CompletableFuture<Ack> copyRemaining(ReplicaMover.BlockSupplier repair) {
+    return FutureCombinators.repeatWhile(
+        this::hasPendingBlocks, () -> copyStep(repair).thenApply(_ -> Ack.OK));
+  }
+
+  /// Repeats changes that were just applied to the source. Never fails: the copy is outdated
+  /// instead.
+  ///
+  /// @param before the value of [LocalReplica#changes] before them
+  CompletableFuture<Ack> mirror(List<Mutation> applied, long before) {
+    if (changes != before) {
+      return FutureCombinators.done();
+    }
+    var needed = new ArrayList<Mutation>();
+    for (var change : applied) {
+      if (ReplicaWriteSession.punches(change)) {
+        onTrimmed(change);
+        needed.add(change);
+      } else if (!isPending(change)) {
+        needed.add(change);
+      }
+    }
+    var claim = reservations.claim(to, unfinished.thin(), reservations.blocks(needed));
+    CompletableFuture<Ack> mirrored =
+        claim.change(
+            source.volume(),
+            store -> {
+              for (var change : needed) {
+                ReplicaWriteSession.apply(store, change, claim);
+              }
+              return Ack.OK;
+            });
+    return FutureCombinators.recover(
+        mirrored.thenApply(done -> {
+          changes = source.changes;
+          return done;
+        }),
+        _ -> FutureCombinators.done()); // the move ends at its next step
+  }
+
+  /// Makes the copy durable and then gives it `header`, with its new lineage, which is returned.
+  CompletableFuture<ReplicaHeader> finish(ReplicaHeader header) {
+    var lineage = unfinished.lineage();
+    var finished =
+        header.withLineage(
+            new ReplicaHeader.Lineage(
+                lineage.family(),
+                lineage.parent() == 0 ? header.lineage().parent() : lineage.parent(),
+                header.lineage().moves() + 1));
+    return to.flush()
+        .thenCompose(_ -> to.applyDurably(store -> store.setHeader(pid, finished.encode())))
+        .thenApply(_ -> finished);
+  }
+
+  /// Deletes the copy, or takes its disk offline. Never fails.
+  CompletableFuture<Ack> discard() {
+    return FutureCombinators.recover(to.applyDurably(store -> store.delete(pid)), to::abandonAfter);
+  }
+
+  /// Discards the copy if `work` fails.
+  <T> CompletableFuture<T> orDiscard(CompletableFuture<T> work) {
+    return FutureCombinators.recover(
+        work, failure -> discard().thenCompose(_ -> failedFuture(failure)));
+  }
+
+  /// Whether all blocks of a write are yet to be copied.
+  private boolean isPending(Mutation write) {
+    int first = (int) (write.offset() / geometry.blockBytes());
+    return offset(pending.nextClearBit(first))
+        >= write.offset() + ReplicaWriteSession.lengthBytes(write);
+  }
+
+  /// Blocks that a trim has freed must not be copied as zeroes.
+  private void onTrimmed(Mutation trim) {
+    int first = (int) Math.ceilDiv(trim.offset(), geometry.blockBytes());
+    long end = (trim.offset() + ReplicaWriteSession.lengthBytes(trim)) / geometry.blockBytes();
+    pending.clear(first, Math.max(first, (int) end));
+  }
+
+  private CompletableFuture<byte[]> readBlock(ReplicaMover.BlockSupplier repair, int block) {
+    var read =
+        source
+            .read(store ->
+                Optional.ofNullable(ExtentBlockReader.read(store, geometry, source.pid, block)))
+            .thenCompose(local -> local.isPresent() ? completedFuture(local) : repair.get(block));
+    return FutureCombinators.then(
+        read,
+        bytes -> {
+          from.activity().onCompleted(geometry.blockBytes());
+          return completedFuture(
+              bytes.orElseThrow(() ->
+                  new ClusterException(
+                      Code.DAMAGED, "extent " + source.pid + " has a damaged block")));
+        });
+  }
+
+  private CompletableFuture<Ack> writeBlock(int block, byte[] bytes) {
+    boolean mayShare = inherited.get(block);
+    return reservations
+        .changeBlock(
+            to,
+            unfinished.thin(),
+            pid,
+            offset(block),
+            store -> {
+              if (!mayShare
+                  || !Arrays.equals(bytes, ExtentBlockReader.read(store, geometry, pid, block))) {
+                store.write(pid, offset(block), MemorySegment.ofArray(bytes));
+              }
+            })
+        .thenApply(done -> {
+          to.activity().onCompleted(bytes.length);
+          pending.clear(block);
+          return done;
+        });
+  }
+
+  private long offset(int block) {
+    return (long) block * geometry.blockBytes();
+  }
+}
