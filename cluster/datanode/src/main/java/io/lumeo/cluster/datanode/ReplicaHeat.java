@@ -19,6 +19,10 @@ final class ReplicaHeat {
   /// More than the random difference between two replicas that are used at the same rate.
   private static final double SHORT_TERM_MARGIN = 32;
 
+  /// About 24 seeks a second. A replica in the tier reaches rates that no slow disk can match, and
+  /// would otherwise keep its place long after its use has ended.
+  private static final double MAX_SHORT_TERM = 16 * HOT;
+
   // An extent becomes hot when it is read more than eight times, or written more than twice.
   private static final double READ_PASS = HOT / 8;
   private static final double WRITE_PASS = HOT / 2;
@@ -109,7 +113,7 @@ final class ReplicaHeat {
 
   private void add(long nowNanos, double seeks) {
     longTerm = longTerm(nowNanos) + seeks;
-    shortTerm = shortTerm(nowNanos) + seeks;
+    shortTerm = Math.min(shortTerm(nowNanos) + seeks, MAX_SHORT_TERM);
     updatedNanos = nowNanos;
     wasHot |= longTerm >= HOT;
   }

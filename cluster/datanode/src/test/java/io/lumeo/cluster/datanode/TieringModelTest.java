@@ -5,6 +5,7 @@ import static io.lumeo.cluster.datanode.DatanodeFixture.EXTENT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.testing.SeededTest;
+import io.lumeo.testing.Slow;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -22,7 +23,8 @@ class TieringModelTest {
   /// The time that a new hot set gets. Each of its extents sees one request in three seconds.
   private static final int WARM_UP_MINUTES = 30;
 
-  @SeededTest(seeds = 1)
+  @Slow
+  @SeededTest(seeds = 1, nightly = 30)
   void theTierHoldsTheHotSet(Random random) {
     var volume = new TieredVolume(random, TIER);
     volume.fill(0, SLOTS);

@@ -106,8 +106,8 @@ class TieringTest {
   void aNewHotSetReplacesAMuchHotterOneWithinMinutes() {
     volume.fill(0, 12);
     var old = volume.fastSlots();
-    old.forEach(slot -> volume.readRandomly(slot, 5 * OFTEN));
-    for (int minute = 0; minute < 6; minute++) {
+    old.forEach(slot -> volume.readRandomly(slot, 25 * OFTEN));
+    for (int minute = 0; minute < 7; minute++) {
       IntStream.range(0, 4).forEach(slot -> volume.readRandomly(slot, OFTEN));
       rig.pass(Duration.ofMinutes(1));
     }

@@ -8,13 +8,13 @@ import io.lumeo.benchmarks.BenchmarkResult.Target;
 import io.lumeo.benchmarks.BenchmarkSubprocess;
 import io.lumeo.benchmarks.DirectoryCleaner;
 import io.lumeo.benchmarks.FioProcess;
-import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.node.NodeConfiguration;
-import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.common.json.Json;
 import java.io.IOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,20 +24,23 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/// Compares the hot set of a thin volume with a pinned volume. Each of three datanodes has a
-/// modeled SSD and a modeled hard disk. The volume is larger than the tier, and its hot set is half
-/// the tier and starts on the hard disks. Needs root.
+/// Compares the hot set of a thin volume with a pinned volume. Each of two datanodes has a modeled
+/// SSD and a modeled hard disk. The hot set is half the tier, and starts on the hard disks. Needs
+/// root and 10 GiB of memory.
 public final class TierBenchmark implements AutoCloseable {
   private static final int ROUNDS = Integer.getInteger("rounds", 3);
   private static final Duration IDLE = Duration.ofSeconds(Long.getLong("idleSeconds", 660));
-  private static final int TIER_MIB = 1536;
+  private static final int TIER_MIB = 1024;
   private static final int HOT_MIB = TIER_MIB / 2;
   private static final int PINNED_MIB = 256;
-  private static final int VOLUME_MIB = 2048;
+  private static final int VOLUME_MIB = 1280;
+  private static final int HARD_DISK_MIB = 1600;
   private static final String RATE = "%,.0f IOPS";
 
-  /// A workload has settled when the tier's content has not changed in so many runs of ten seconds.
-  private static final int SETTLED_RUNS = 4;
+  /// A workload has settled when nothing has moved in so many runs.
+  private static final int SETTLED_RUNS = 3;
+
+  private static final int RUN_SECONDS = 10;
 
   private static final List<String> READS = List.of("--rw=randread", "--iodepth=8");
   private static final List<String> WRITES =
@@ -48,7 +51,7 @@ public final class TierBenchmark implements AutoCloseable {
   private final LocalCluster layout =
       LocalCluster.create(
           new ClusterAdminDirectory(directory),
-          new LocalCluster.ClusterTopology(1, 3, 1, LocalCluster.randomLoopback()));
+          new LocalCluster.ClusterTopology(1, 2, 1, LocalCluster.randomLoopback()));
   private final List<Path> disks = new ArrayList<>();
   private final List<BenchmarkSubprocess> nodes = new ArrayList<>();
 
@@ -56,7 +59,7 @@ public final class TierBenchmark implements AutoCloseable {
     this.root = root;
   }
 
-  /// Takes about 25 minutes, of which 11 are idle.
+  /// Takes about 18 minutes, of which 11 are idle.
   public static List<BenchmarkResult> run(Path root) throws IOException, InterruptedException {
     try (var benchmark = new TierBenchmark(root)) {
       benchmark.start();
@@ -87,7 +90,7 @@ public final class TierBenchmark implements AutoCloseable {
         var keys =
             new LinkedHashMap<Object, Object>(
                 (Map<?, ?>) requireNonNull(Json.read(Files.readAllBytes(file))));
-        keys.put("disks", List.of(disk(node, "ssd", TIER_MIB), disk(node, "hdd", 2 * VOLUME_MIB)));
+        keys.put("disks", List.of(disk(node, "ssd", TIER_MIB), disk(node, "hdd", HARD_DISK_MIB)));
         Files.writeString(file, Json.writePretty(keys));
       }
       var command = Stream.concat(Stream.of(lumeo()), layout.arguments(node).stream()).toList();
@@ -100,8 +103,7 @@ public final class TierBenchmark implements AutoCloseable {
       throws IOException, InterruptedException {
     var model = directory.resolve(node.id() + "-" + profile);
     disks.add(model);
-    var gib = String.valueOf(mib / 1024 + 2);
-    BenchmarkSubprocess.run(rig(), "up", model.toString(), profile, "ext4", gib);
+    BenchmarkSubprocess.run(rig(), "up", model.toString(), profile, "ext4", "2");
     return Map.of(
         "name",
         profile,
@@ -114,24 +116,25 @@ public final class TierBenchmark implements AutoCloseable {
   }
 
   private List<BenchmarkResult> measure() throws IOException, InterruptedException {
-    create("pinned", PINNED_MIB, "-O", "pinned");
-    create("thin", VOLUME_MIB);
-    settle(() -> pause(Duration.ofSeconds(3)));
-    double slow = rate("thin", HOT_MIB, WRITES, 3);
-    long began = System.nanoTime();
-    settle(() -> BenchmarkProgressLog.print(RATE.formatted(rate("thin", HOT_MIB, WRITES, 10))));
-    double promotionSeconds = (System.nanoTime() - began) / 1e9 - 10 * SETTLED_RUNS;
+    create("pinned", PINNED_MIB, "replicas=2,pinned");
+    create("thin", VOLUME_MIB, "replicas=2");
+    var yesterday = new ArrayList<>(WRITES);
+    yesterday.add("--offset=%dM".formatted(VOLUME_MIB - HOT_MIB));
+    runUntilSettled(yesterday);
+    nodes.getFirst().runFor(IDLE);
 
-    pause(IDLE);
+    long began = System.nanoTime();
+    double slow = rate("thin", HOT_MIB, WRITES, 2);
+    runUntilSettled(WRITES);
     var results = new ArrayList<BenchmarkResult>();
     results.add(
         new BenchmarkResult(
-            "Promotion of the hot set under flushed 4 KiB writes",
+            "Replacing the hot set after an idle period, under flushed 4 KiB writes",
             "from " + RATE.formatted(slow),
-            promotionSeconds,
+            (System.nanoTime() - began) / 1e9 - RUN_SECONDS * SETTLED_RUNS,
             " s",
             new Target.None()));
-    results.add(compare("flushed 4 KiB writes after an idle period", WRITES));
+    results.add(compare("flushed 4 KiB writes", WRITES));
     results.add(compare("4 KiB reads, cold cache", READS));
     for (var volume : List.of("thin", "pinned")) {
       BenchmarkSubprocess.run(
@@ -157,30 +160,37 @@ public final class TierBenchmark implements AutoCloseable {
         new Target.AtLeast(0.8));
   }
 
-  private void create(String volume, int mib, String... options)
+  private void create(String volume, int mib, String options)
       throws IOException, InterruptedException {
-    var command = List.of(lumeo(), "volume", "create", volume, mib + "M", "--dir=" + directory);
-    BenchmarkSubprocess.run(Stream.concat(command.stream(), Stream.of(options)).toList());
+    BenchmarkSubprocess.run(
+        lumeo(), "volume", "create", volume, mib + "M", "-O", options, "--dir=" + directory);
     var fill = fio(volume, List.of("--rw=write", "--bs=1M", "--iodepth=8", "--end_fsync=1"));
     BenchmarkProgressLog.print(
         "%s: %,.0f MiB/s".formatted(volume, FioProcess.run(fill).perSecond()));
   }
 
-  private interface Step {
-    void run() throws IOException, InterruptedException;
+  private void runUntilSettled(List<String> job) throws IOException, InterruptedException {
+    var before = movedBytes();
+    for (int unchanged = 0; unchanged < SETTLED_RUNS; ) {
+      BenchmarkProgressLog.print(RATE.formatted(rate("thin", HOT_MIB, job, RUN_SECONDS)));
+      var after = movedBytes();
+      unchanged = after.equals(before) ? unchanged + 1 : 0;
+      before = after;
+    }
   }
 
-  private void settle(Step step) throws IOException, InterruptedException {
-    try (var admin = ClusterAdminClient.open(directory.resolve("admin"))) {
-      var list = new ClusterAdminRequest.ListVolumes(null, 10, false);
-      var last = admin.call(list).volumes();
-      for (int unchanged = 0; unchanged < SETTLED_RUNS; ) {
-        step.run();
-        var now = admin.call(list).volumes();
-        unchanged = now.equals(last) ? unchanged + 1 : 0;
-        last = now;
+  /// Returns the datanodes' counters of promoted and demoted bytes, as lines of their metrics.
+  private List<String> movedBytes() throws IOException {
+    var lines = new ArrayList<String>();
+    for (var node : layout.nodes()) {
+      try (var body = URI.create("http://" + node.endpoint() + "/metrics").toURL().openStream()) {
+        new String(body.readAllBytes(), StandardCharsets.UTF_8)
+            .lines()
+            .filter(line -> line.matches("lumeofs_tier_(pro|de)moted_bytes_total.*"))
+            .forEach(lines::add);
       }
     }
+    return lines;
   }
 
   private double rate(String volume, int mib, List<String> job, int seconds)
@@ -196,10 +206,6 @@ public final class TierBenchmark implements AutoCloseable {
     var uri = LocalCluster.nbdUri(layout.nbdSockets().firstEntry().getValue(), volume);
     var command = Stream.of("fio", "--ioengine=nbd", "--uri=" + uri, "--name=job", "--thread");
     return Stream.concat(command, options.stream()).toList();
-  }
-
-  private void pause(Duration time) throws IOException, InterruptedException {
-    nodes.getFirst().runFor(time);
   }
 
   private String lumeo() {

@@ -8,23 +8,31 @@ import com.icegreen.greenmail.util.GreenMail;
 import com.icegreen.greenmail.util.GreenMailUtil;
 import com.icegreen.greenmail.util.ServerSetup;
 import com.sun.net.httpserver.HttpServer;
+import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.node.InProcessCluster;
+import io.lumeo.cluster.node.NodeConfiguration;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.compatibility.ExternalHttpService;
+import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.RepositoryPaths;
 import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.IOException;
+import java.lang.foreign.MemorySegment;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
@@ -63,6 +71,7 @@ class PrometheusWatchesAClusterIT {
   void start(@TempDir(factory = TmpfsTempDirFactory.class) Path own) throws IOException {
     directory = own;
     cluster = own(InProcessCluster.start(directory.resolve("c"), 1, 2, 1));
+    writeToAPerformanceTier();
     var smtp = new ServerSetup(0, "127.0.0.1", ServerSetup.PROTOCOL_SMTP);
     smtp.setServerStartupTimeout(TestTimeouts.HANG.toMillis());
     mail = new GreenMail(smtp);
@@ -138,6 +147,26 @@ class PrometheusWatchesAClusterIT {
             () -> assertThat(ask(all).findValuesAsString("__name__")).hasSameElementsAs(listed));
     for (var file : Stream.concat(boards().stream(), Stream.of(GIVEN.resolve(RULES))).toList()) {
       assertThat(found("lumeofs_\\w+", file)).isNotEmpty().isSubsetOf(listed);
+    }
+  }
+
+  /// Some metrics exist only for a tier with data.
+  private void writeToAPerformanceTier() throws IOException {
+    var node = cluster.layout().node("datanode-1");
+    var role = (NodeConfiguration.DatanodeConfig) node.role();
+    var fast = new NodeConfiguration.DiskConfig("fast", directory.resolve("fast"), 1L << 30, true);
+    cluster.stop(node.id());
+    cluster.start(node.withRole(role.withDisks(List.of(role.disks().getFirst(), fast))));
+    cluster.awaitReady();
+    try (var admin = ClusterAdminClient.open(cluster.credentials())) {
+      var options = ClusterVolumeChange.Options.thin(2);
+      admin.call(
+          new ClusterAdminRequest.Submit(
+              "create",
+              new ClusterVolumeChange.Create("db", "db", 1 << 20, options, new TreeSet<>())));
+    }
+    try (var volume = NbdClient.connect(UnixDomainSocketAddress.of(cluster.nbdSocket(1)), "db")) {
+      volume.writeThrough(0, MemorySegment.ofArray(new byte[4096]).fill((byte) 1));
     }
   }
 
