@@ -144,7 +144,13 @@ public final class S3Exception extends IOException {
           failure.problem().remedies().isEmpty()
               ? Code.SLOW_DOWN.exception("the cluster is busy; try again")
               : Code.SERVICE_UNAVAILABLE.exception(String.valueOf(failure.getMessage()));
-      case UNREACHABLE, NOT_LEADER, LEASE_LOST, NO_SESSION, OUT_OF_ORDER ->
+      // Only the explanation of a missing quorum has a remedy; a redirect names an address.
+      case NOT_LEADER ->
+          Code.SERVICE_UNAVAILABLE.exception(
+              failure.problem().remedies().isEmpty()
+                  ? "the cluster is unavailable; try again"
+                  : "the cluster is unavailable: " + failure.getMessage());
+      case UNREACHABLE, LEASE_LOST, NO_SESSION, OUT_OF_ORDER ->
           Code.SERVICE_UNAVAILABLE.exception("the cluster is unavailable; try again");
       case DAMAGED ->
           Code.INTERNAL_ERROR.exception(

@@ -13,11 +13,13 @@ import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
@@ -105,6 +107,32 @@ class MasterFailuresTest {
     assertThat(Duration.ofNanos(it.cluster.clock.nanos() - back)).isLessThan(seconds(10));
     assertThat(it.status().stale()).isFalse();
     assertThat(it.status().datanodes()).allMatch(ClusterStatus.DatanodeInfo::up);
+  }
+
+  @SeededTest(seeds = 6, nightly = 100)
+  void withoutAQuorumEveryClientLearnsWhichMastersAreMissing(Random random) throws IOException {
+    var it = new ClusterScenario(random);
+    var missing = new ArrayList<>(it.cluster.names(PeerIdentity.Role.MASTER));
+    var left = missing.remove(random.nextInt(missing.size()));
+    for (var master : missing) {
+      if (random.nextBoolean()) {
+        it.cluster.kill(master);
+      } else {
+        it.cluster.isolate(master);
+      }
+    }
+    it.cluster.run(seconds(10));
+
+    // The administrator may also reach an isolated master, which reports its own view.
+    assertRefused(
+        () -> it.cluster.create("new", 1, thin(3)), Code.NOT_LEADER, "reaches only 1 of 3 masters");
+    assertRefused(
+        () -> it.cluster.attach("gateway-2", ClusterScenario.VOLUME),
+        Code.NOT_LEADER,
+        "no quorum: %s reaches only 1 of 3 masters; start %s and %s, or check the network"
+            .formatted(left, missing.getFirst(), missing.getLast()));
+    assertThat(it.callMaster(left, new ClusterAdminRequest.GetStatus(true)).problems())
+        .containsAll(missing.stream().map(ClusterProblemFactory::masterDown).toList());
   }
 
   @SeededTest(seeds = 1, nightly = 100)

@@ -2,6 +2,7 @@ package io.lumeo.cluster.network;
 
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.JoinRequest;
+import io.lumeo.cluster.protocol.MasterFailureSelector;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.common.RetryWindow;
 import java.io.IOException;
@@ -47,6 +48,7 @@ public final class ClusterJoinClient {
     var keys = keys(new CredentialsDirectory(dir));
     var request = new JoinRequest.Join(token.secret(), node, PemCodec.of(keys.getPublic()));
     var untried = new ArrayDeque<>(masters);
+    var failures = new MasterFailureSelector();
     while (true) {
       var address = untried.remove();
       untried.add(address);
@@ -59,8 +61,14 @@ public final class ClusterJoinClient {
             failure.code() == ClusterException.Code.UNREACHABLE
                 || failure.code() == ClusterException.Code.NOT_LEADER
                 || failure.code() == ClusterException.Code.BUSY;
-        if (!retriable || !retries.awaitNextAttempt()) {
+        if (!retriable) {
           throw failure;
+        }
+        failures.add(address, failure);
+        if (!retries.awaitNextAttempt()) {
+          throw failure.code() == ClusterException.Code.BUSY
+              ? failure
+              : failures.select(failure, masters);
         }
         if (failure.leader() != null && !untried.contains(failure.leader())) {
           untried.addFirst(failure.leader());

@@ -11,10 +11,18 @@ public final class MasterClient {
   private static final Duration RETRY_DELAY = Duration.ofMillis(50);
   private static final Duration HEDGE_RETRY_DELAY = Duration.ofMillis(100);
 
+  private static final Duration MAX_REFUSAL_AGE = Duration.ofSeconds(10);
+
   private final EventLoop loop;
   private final RpcTransport network;
   private List<String> addresses;
   private String leader;
+
+  /// The last answer of any master, if it knew no leader. A short call may reach only silent
+  /// masters, and then has no better explanation.
+  private @Nullable Refusal lastRefusal;
+
+  private record Refusal(String address, ClusterException failure, long nanos) {}
 
   /// Creates a client.
   ///
@@ -38,7 +46,7 @@ public final class MasterClient {
   }
 
   /// Sends a request to the leader. Retries until a leader replies or `timeout` expires, so the
-  /// request must be idempotent.
+  /// request must be idempotent. A [MasterFailureSelector] then selects the error.
   ///
   /// @param attemptTimeout how long to wait for one master
   public <R extends Record> CompletableFuture<R> call(
@@ -68,6 +76,7 @@ public final class MasterClient {
     private final @Nullable Duration hedgeDelay;
     private final Duration attemptTimeout;
     private final long deadlineNanos;
+    private final MasterFailureSelector failures = new MasterFailureSelector();
     private final CompletableFuture<R> result = new CompletableFuture<>();
 
     RetryingCall(
@@ -82,6 +91,10 @@ public final class MasterClient {
     }
 
     CompletableFuture<R> start() {
+      var recent = lastRefusal;
+      if (recent != null && loop.nanos() - recent.nanos() < MAX_REFUSAL_AGE.toNanos()) {
+        failures.add(recent.address(), recent.failure());
+      }
       send();
       return result;
     }
@@ -92,14 +105,31 @@ public final class MasterClient {
       }
       var target = leader;
       var reply = network.call(target, request, attemptTimeout);
-      loop.onComplete(reply, result::complete, failure -> onFailure(target, failure));
+      loop.onComplete(reply, this::onReply, failure -> onFailure(target, failure));
       if (hedgeDelay != null) {
         var timer = loop.schedule(hedgeDelay, () -> sendHedged(target, reply, target));
         loop.onComplete(reply, _ -> timer.cancel(), _ -> timer.cancel());
       }
     }
 
+    private void onReply(R reply) {
+      lastRefusal = null;
+      result.complete(reply);
+    }
+
+    private void recordFailure(String address, ClusterException failure) {
+      failures.add(address, failure);
+      var recent = lastRefusal;
+      if (failure.code() != ClusterException.Code.UNREACHABLE) {
+        boolean isLeaderless = !isNonRetriable(failure) && failure.leader() == null;
+        lastRefusal = isLeaderless ? new Refusal(address, failure, loop.nanos()) : null;
+      } else if (recent != null && recent.address().equals(address)) {
+        lastRefusal = null;
+      }
+    }
+
     private void onFailure(String target, ClusterException failure) {
+      recordFailure(target, failure);
       if (isNonRetriable(failure) || result.isDone()) {
         result.completeExceptionally(failure);
         return;
@@ -109,7 +139,7 @@ public final class MasterClient {
         leader = hint != null && !hint.equals(target) ? hint : nextAddress(target);
       }
       if (loop.nanos() - deadlineNanos >= 0) {
-        result.completeExceptionally(failure);
+        result.completeExceptionally(failures.select(failure, addresses));
       } else {
         loop.schedule(RETRY_DELAY, this::send);
       }
@@ -126,9 +156,10 @@ public final class MasterClient {
           network.call(other, request, attemptTimeout),
           reply -> {
             leader = other;
-            result.complete(reply);
+            onReply(reply);
           },
           failure -> {
+            recordFailure(other, failure);
             // Only the original call may fail the request, because this master may just be faulty.
             // A new leader is busy at first, so retry.
             if (!isNonRetriable(failure) || failure.code() == ClusterException.Code.BUSY) {

@@ -47,8 +47,56 @@ class MasterClientTest {
   @Test
   void failsAfterTimeout() {
     replies.clear();
-    assertThat(ClusterException.of(call().exceptionNow()).code()).isEqualTo(Code.UNREACHABLE);
+    var failure = ClusterException.of(call().exceptionNow());
+
+    assertThat(failure.code()).isEqualTo(Code.UNREACHABLE);
+    assertThat(failure).hasMessageContainingAll("no quorum", "no master answers at a, b, c");
     assertThat(loop.nanos()).isEqualTo(TIMEOUT.toNanos());
+  }
+
+  @Test
+  void reportsTheMasterThatAnswersWhicheverWasAskedLast() {
+    for (var survivor : client.addresses()) {
+      replies.clear();
+      replies.put(survivor, ClusterException.failure(Code.NOT_LEADER, "no quorum"));
+      for (int millis = 100; millis <= 200; millis += 50) {
+        var result = client.call(REQUEST, TIMEOUT, Duration.ofMillis(millis));
+        loop.runUntilIdle();
+
+        assertThat(result.exceptionNow()).hasMessage("no quorum");
+      }
+    }
+  }
+
+  @Test
+  void aShortCallReportsARecentAnswerUntilThatMasterStopsToo() {
+    replies.clear();
+    replies.put("a", ClusterException.failure(Code.NOT_LEADER, "no leader"));
+
+    var messages = new ArrayList<String>();
+    for (int call = 0; call < 4; call++) {
+      var result = client.call(REQUEST, TIMEOUT, Duration.ZERO);
+      loop.runUntilIdle();
+      messages.add(String.valueOf(result.exceptionNow().getMessage()));
+      replies.clear();
+    }
+
+    assertThat(asked).containsExactly("a", "b", "c", "a");
+    assertThat(messages).containsExactly("no leader", "no leader", "no leader", "");
+  }
+
+  @Test
+  void reportsALeaderThatOnlyTheClientCannotReach() {
+    var redirect = CompletableFuture.failedFuture(new ClusterException(Code.NOT_LEADER, "", "c"));
+    replies.putAll(Map.of("a", redirect, "b", redirect));
+    replies.put("c", ClusterException.failure(Code.UNREACHABLE, "check the firewall"));
+
+    for (int millis = 100; millis <= 200; millis += 50) {
+      var result = client.call(REQUEST, TIMEOUT, Duration.ofMillis(millis));
+      loop.runUntilIdle();
+
+      assertThat(result.exceptionNow()).hasMessage("check the firewall");
+    }
   }
 
   @Test

@@ -32,7 +32,9 @@ import io.lumeo.cluster.protocol.RpcHandler;
 import io.lumeo.cluster.protocol.RpcTransport;
 import io.lumeo.cluster.protocol.files.FileListingPage;
 import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
 import io.lumeo.cluster.protocol.status.EnrolledPeer;
+import io.lumeo.problem.Remedy;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -78,6 +80,7 @@ public final class Master implements RpcHandler, CertificateAuthorizer {
   private final MasterStateMachine machine;
   private final MasterSettings settings;
   private final FileQueryRunner fileQueries;
+  private final QuorumMonitor quorum;
   private final Map<Long, CompletableFuture<?>> pendingReplies = new LinkedHashMap<>();
   private final MovingAverage latencyMillis = new MovingAverage();
   private @Nullable Leadership leader;
@@ -108,6 +111,7 @@ public final class Master implements RpcHandler, CertificateAuthorizer {
     this.machine = machine;
     this.settings = settings;
     this.fileQueries = new FileQueryRunner(loop, machine.state().namespace());
+    this.quorum = new QuorumMonitor(loop, network, log, settings.timings());
   }
 
   /// Sets a backup to restore if this master becomes the leader with an empty state. Call before
@@ -204,7 +208,11 @@ public final class Master implements RpcHandler, CertificateAuthorizer {
       case ClusterAdminRequest.ListVolumes list when list.stale() ->
           completedFuture(AdminRequestHandler.volumes(state, list, true));
       case ClusterAdminRequest.GetStatus status when status.stale() ->
-          completedFuture(new ClusterStatusBuilder(settings, state, log.status()).buildStale());
+          completedFuture(
+              new ClusterStatusBuilder(settings, state, log.status())
+                  .buildStale()
+                  .withAddedProblems(
+                      quorum.missing().stream().map(ClusterProblemFactory::masterDown).toList()));
       case ClusterFileRequest.ListFiles list when list.stale() && rollbackWitness().isEmpty() ->
           fileQueries
               .run(files -> files.list(list.query()))
@@ -221,6 +229,7 @@ public final class Master implements RpcHandler, CertificateAuthorizer {
     loop.schedule(TICK, this::tick);
     updateRole();
     var status = log.status();
+    quorum.update(status);
     if (status.leader() != null && status.term() != loggedTerm) {
       loggedTerm = status.term();
       LOG.log(
@@ -353,11 +362,13 @@ public final class Master implements RpcHandler, CertificateAuthorizer {
         return redirectError(status.self(), member.address());
       }
     }
-    return new ClusterException(
-        Code.NOT_LEADER,
-        "master "
-            + status.self()
-            + " cannot find a leader: a majority of the masters must be running and able"
-            + " to reach each other");
+    return quorum
+        .explain()
+        .orElseGet(() ->
+            new ClusterException(
+                Code.NOT_LEADER,
+                "no quorum: master %s knows no leader".formatted(status.self()),
+                Remedy.manual(
+                    "a majority of the masters must be running and able to reach each other")));
   }
 }
