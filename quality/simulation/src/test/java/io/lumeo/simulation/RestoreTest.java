@@ -6,6 +6,8 @@ import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
+import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileSpan;
@@ -16,6 +18,7 @@ import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
@@ -49,6 +52,44 @@ class RestoreTest {
     finishWithout(it, "datanode-1", "datanode-2");
     it.assertFilled(it.cluster.attach("gateway-2", ClusterScenario.VOLUME), 2);
     assertThat(it.cluster.call(REPORT).reportedDatanodes()).doesNotContain("datanode-1");
+  }
+
+  @SeededTest(seeds = 2, nightly = 100)
+  void aDatanodeThatWasRemovedSinceTheBackupIsNotAwaited(Random random) throws IOException {
+    var it = new ClusterScenario(random);
+    var backup = it.cluster.backUp("b", false);
+    var gone = it.holder();
+    remove(it, gone);
+    it.fill(2);
+
+    it.cluster.restore(backup, it.cluster.state().removedDatanodes());
+
+    finishWithout(it);
+    it.assertFilled(it.cluster.attach("gateway-2", ClusterScenario.VOLUME), 2);
+    assertThat(it.cluster.state().node(gone)).isEmpty();
+  }
+
+  @SeededTest(seeds = 2, nightly = 100)
+  void aDatanodeThatWasOnlyRevokedOrHadJoinedAgainIsAwaited(Random random) throws IOException {
+    var it = new ClusterScenario(random);
+    remove(it, "datanode-1");
+    var removed = new ArrayList<>(it.cluster.state().removedDatanodes());
+    it.cluster.start("datanode-1");
+    it.cluster.runUntil("it has joined again", () -> it.isUp("datanode-1"));
+    var backup = it.cluster.backUp("b", false);
+    for (var node : List.of("datanode-1", "datanode-2")) {
+      it.cluster.kill(node);
+      revoke(it, node);
+    }
+    removed.addAll(it.cluster.state().removedDatanodes());
+
+    it.cluster.restore(backup, removed);
+    it.cluster.run(ClusterScenario.seconds(30));
+
+    assertThat(it.cluster.call(REPORT).waitReasons())
+        .satisfiesExactly(
+            first -> assertThat(first).contains("--without datanode-1"),
+            second -> assertThat(second).contains("--without datanode-2"));
   }
 
   @SeededTest(seeds = 3, nightly = 100)
@@ -249,6 +290,20 @@ class RestoreTest {
         .anyMatch(line -> line.contains("recover-files"));
     it.cluster.call(new ClusterAdminRequest.Discard(volume));
     it.cluster.runUntil("it is freed", () -> it.storedBytes() == 0);
+  }
+
+  private static void remove(ClusterScenario it, String datanode) throws ClusterException {
+    it.cluster.call(new ClusterAdminRequest.SetMode(datanode, NodeMode.DECOMMISSIONING));
+    it.cluster.runUntil(
+        "it is empty", () -> it.cluster.state().extentsOn(datanode, 0, 1).isEmpty());
+    it.cluster.kill(datanode);
+    it.cluster.call(new ClusterAdminRequest.RemoveNode(datanode));
+    revoke(it, datanode);
+  }
+
+  private static void revoke(ClusterScenario it, String datanode) throws ClusterException {
+    it.cluster.call(
+        new ClusterAdminRequest.Revoke(new PeerIdentity(PeerIdentity.Role.DATANODE, datanode)));
   }
 
   private static void finishWithout(ClusterScenario it, String... datanodes)

@@ -32,6 +32,7 @@ import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.ReplicatedLog.RaftMember;
 import io.lumeo.cluster.protocol.RpcHandler;
 import io.lumeo.cluster.protocol.RpcTransport;
+import io.lumeo.cluster.protocol.status.EnrolledPeer;
 import io.lumeo.testing.SimulatedClock;
 import io.lumeo.testing.SimulatedEventLoop;
 import io.lumeo.testing.SimulatedNetwork;
@@ -350,6 +351,11 @@ final class SimulatedCluster {
 
   /// Destroys all masters, and starts them again from a backup.
   void restore(byte[] image) throws IOException {
+    restore(image, List.of());
+  }
+
+  /// @param removed the removed datanodes that the masters have recorded
+  void restore(byte[] image, List<EnrolledPeer> removed) throws IOException {
     names(PeerIdentity.Role.MASTER).forEach(this::kill);
     log.wipe();
     newest = new ClusterState(shape.geometry());
@@ -358,7 +364,8 @@ final class SimulatedCluster {
         new MasterMetadataBackup(
             StateImageReader.verify(shape.geometry(), new ByteArrayInputStream(image)),
             () -> new ByteArrayInputStream(image),
-            List.of());
+            List.of(),
+            removed);
     names(PeerIdentity.Role.MASTER).forEach(this::start);
   }
 

@@ -6,11 +6,13 @@ import io.lumeo.cluster.metadata.MasterRestoreReconciler;
 import io.lumeo.cluster.metadata.ReplicaReportSet;
 import io.lumeo.cluster.metadata.StateImageReader;
 import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.cluster.protocol.status.EnrolledPeer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -40,15 +42,27 @@ public final class MasterMetadataBackup {
   /// @param state the result of [StateImageReader#verify] for the image
   /// @param revoked the revocations known to this master, which may be newer than the backup; null
   ///   if the cluster has a new CA, to which old revocations do not apply
+  /// @param removed the [removed datanodes][ClusterState#removedDatanodes] that this master has
+  ///   recorded at any time; empty if the cluster has a new CA
   public MasterMetadataBackup(
-      ClusterState state, Image image, @Nullable List<EnrolledPeer> revoked) {
+      ClusterState state,
+      Image image,
+      @Nullable List<EnrolledPeer> revoked,
+      List<EnrolledPeer> removed) {
     this.revoked = revoked;
     this.geometry = state.geometry();
     this.image = image;
 
     state.nodes().forEach(node -> disks.put(node.id(), workingDisks(node.status())));
+    var revocationsThen = new HashMap<PeerIdentity, Integer>();
+    state.enrolledPeers().forEach(it -> revocationsThen.put(it.peer(), it.revocations()));
+    removed.stream()
+        .filter(it -> it.revocations() > revocationsThen.getOrDefault(it.peer(), 0))
+        .forEach(it -> disks.remove(it.peer().id()));
   }
 
+  /// Returns the datanodes of the backup, except those that have been removed since. One that has
+  /// then joined again counts as new.
   public Set<String> datanodes() {
     return disks.keySet();
   }

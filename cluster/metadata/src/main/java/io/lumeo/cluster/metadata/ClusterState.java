@@ -515,6 +515,15 @@ public final class ClusterState {
         .toList();
   }
 
+  /// Returns the datanodes that were removed and revoked, and have not joined again. A datanode
+  /// that was only revoked still has replicas, and is not among them.
+  public List<EnrolledPeer> removedDatanodes() {
+    return enrolledPeers().stream()
+        .filter(it -> it.peer().role() == PeerIdentity.Role.DATANODE && it.revocations() > 0)
+        .filter(it -> !tables.nodes.containsKey(it.peer().id()))
+        .toList();
+  }
+
   /// Returns the [EnrolledPeer#digest] of [#enrolledPeers]. It is cached, because every node polls
   /// it.
   public long revocationDigest() {

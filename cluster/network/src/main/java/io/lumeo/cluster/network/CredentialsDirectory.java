@@ -32,6 +32,9 @@ record CredentialsDirectory(Path path) {
   /// The latest revocation list from the masters.
   static final String REVOKED = "revoked";
 
+  /// On masters only: the revocations that belong to the removal of a datanode.
+  static final String REMOVED = "removed";
+
   private static final int MAX_BYTES = 4 << 20;
 
   /// Parses a file.

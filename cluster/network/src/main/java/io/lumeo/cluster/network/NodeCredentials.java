@@ -42,6 +42,7 @@ public final class NodeCredentials {
   private volatile CertificateSubject subject;
   private final NodeKeyManager keys;
   private final RevocationList revoked;
+  private final RevocationList removed;
 
   private NodeCredentials(
       CredentialsDirectory directory,
@@ -58,7 +59,8 @@ public final class NodeCredentials {
     this.keys =
         new NodeKeyManager(
             requireMatchingKey(PemCodec.privateKey(node), certificate), certificate, caCertificate);
-    this.revoked = RevocationList.load(directory);
+    this.revoked = RevocationList.load(directory, CredentialsDirectory.REVOKED);
+    this.removed = RevocationList.load(directory, CredentialsDirectory.REMOVED);
   }
 
   /// Whether `dir` holds credentials.
@@ -172,6 +174,21 @@ public final class NodeCredentials {
   /// The revocations that this node knows.
   public List<EnrolledPeer> revocations() {
     return revoked().all();
+  }
+
+  /// Returns the datanodes that this master has [recorded][#recordRemovals] as removed, each with
+  /// its revocation count after its last removal.
+  public List<EnrolledPeer> removals() {
+    return removed.all();
+  }
+
+  /// Durably adds removed datanodes. The record is kept with the certificate, so that it outlives
+  /// the masters' state. Blocks only if something is new.
+  ///
+  /// @throws IOException if the record cannot be written
+  public void recordRemovals(List<EnrolledPeer> datanodes) throws IOException {
+    removed.add(datanodes);
+    removed.save();
   }
 
   RevocationList revoked() {

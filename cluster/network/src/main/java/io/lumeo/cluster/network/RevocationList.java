@@ -20,19 +20,21 @@ final class RevocationList {
   private static final System.Logger LOG = System.getLogger(RevocationList.class.getName());
 
   private final CredentialsDirectory directory;
+  private final String file;
   private final Map<PeerIdentity, Integer> counts = new ConcurrentHashMap<>();
   private volatile long saved;
 
-  private RevocationList(CredentialsDirectory directory) {
+  private RevocationList(CredentialsDirectory directory, String file) {
+    this.file = file;
     this.directory = directory;
   }
 
   /// Treats a damaged file as empty; the masters resend the list.
-  static RevocationList load(CredentialsDirectory directory) {
-    var list = new RevocationList(directory);
-    if (directory.has(CredentialsDirectory.REVOKED)) {
+  static RevocationList load(CredentialsDirectory directory, String file) {
+    var list = new RevocationList(directory, file);
+    if (directory.has(file)) {
       try {
-        list.add(directory.read(CredentialsDirectory.REVOKED, RevocationList::parse));
+        list.add(directory.read(file, RevocationList::parse));
         list.saved = total(list.counts);
       } catch (IOException e) {
         LOG.log(
@@ -81,7 +83,7 @@ final class RevocationList {
             .map(it -> it.getKey().role() + " " + it.getKey().id() + " " + it.getValue() + "\n")
             .sorted()
             .collect(Collectors.joining());
-    directory.write(CredentialsDirectory.REVOKED, Sha256.hex(lines) + "\n" + lines);
+    directory.write(file, Sha256.hex(lines) + "\n" + lines);
     saved = total(now);
   }
 

@@ -115,6 +115,7 @@ final class MasterBootstrap implements NodeHealthReporter {
         master.restoreFrom(given);
         restore.cleanUpWhenRestored(loop, raft.state());
       });
+      restore.recordRemovals(loop, raft.state());
       master.start();
       versions.start();
       disk.start();

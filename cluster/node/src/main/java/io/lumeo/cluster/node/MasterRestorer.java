@@ -6,7 +6,9 @@ import io.lumeo.cluster.master.MasterMetadataBackup;
 import io.lumeo.cluster.master.MasterStateMachine;
 import io.lumeo.cluster.network.ConsensusProvider;
 import io.lumeo.cluster.network.NodeCredentials;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.status.EnrolledPeer;
 import io.lumeo.common.DurableFiles;
 import java.io.BufferedInputStream;
 import java.io.IOException;
@@ -25,6 +27,8 @@ public record MasterRestorer(NodeConfiguration configuration, NodeCredentials cr
   private static final System.Logger LOG = System.getLogger(MasterRestorer.class.getName());
   private static final String IN_PROGRESS_FILE = MasterBackupContents.STATE + ".begun";
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration REMOVAL_INTERVAL = Duration.ofMillis(250);
+  private static final Duration RETRY_INTERVAL = Duration.ofMinutes(1);
 
   /// Unpacks a backup into a stopped master's data directory, replacing only a previously unpacked
   /// one. It is restored at the next start.
@@ -67,10 +71,33 @@ public record MasterRestorer(NodeConfiguration configuration, NodeCredentials cr
       DurableFiles.rename(unpacked, directory().resolve(IN_PROGRESS_FILE));
     }
     LOG.log(Level.WARNING, "restoring from the backup taken at {0}", saved.description().takenAt());
-    var revoked = isOfThisCluster(saved.description()) ? credentials.revocations() : null;
+    boolean hasSameCa = isOfThisCluster(saved.description());
+    var revoked = hasSameCa ? credentials.revocations() : null;
+    List<EnrolledPeer> removed = hasSameCa ? credentials.removals() : List.of();
     MasterMetadataBackup.Image image =
         () -> new BufferedInputStream(Files.newInputStream(directory().resolve(IN_PROGRESS_FILE)));
-    return Optional.of(new MasterMetadataBackup(verified, image, revoked));
+    return Optional.of(new MasterMetadataBackup(verified, image, revoked, removed));
+  }
+
+  /// Keeps recording the removed datanodes, so that a later restore from an older backup does not
+  /// wait for them. Must run on the event loop.
+  void recordRemovals(EventLoop loop, MasterStateMachine machine) {
+    var removed = machine.state().removedDatanodes();
+    Runnable repeat = () -> loop.schedule(REMOVAL_INTERVAL, () -> recordRemovals(loop, machine));
+    if (removed.isEmpty()) {
+      repeat.run();
+      return;
+    }
+    loop.onComplete(
+        loop.runBlocking(() -> {
+          credentials.recordRemovals(removed);
+          return Ack.OK;
+        }),
+        _ -> repeat.run(),
+        failure -> {
+          LOG.log(Level.WARNING, "cannot record the removed datanodes: {0}", failure.getMessage());
+          loop.schedule(RETRY_INTERVAL, () -> recordRemovals(loop, machine));
+        });
   }
 
   /// Deletes the backup once the state has been restored from it. Must run on the event loop.

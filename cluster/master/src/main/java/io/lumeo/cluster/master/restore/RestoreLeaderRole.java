@@ -190,7 +190,9 @@ public final class RestoreLeaderRole implements LeaderRole {
     expected.removeAll(excludedNodes);
     for (var node : expected) {
       if (!isListed(node)) {
-        reasons.add("datanode %s has not reported its replicas; start it".formatted(node));
+        reasons.add(
+            "datanode %s has not reported its replicas; start it or, if it is gone, run '%s --without %s'"
+                .formatted(node, RemedyAction.SHOW_RESTORE.of().command(), node));
         continue;
       }
       for (var disk : backup.absentDisks(requireNonNull(listings.get(node)).status())) {
