@@ -52,12 +52,20 @@ public final class ClusterNodeCommand implements Callable<Integer> {
     try (var supervisor = new ComponentSupervisor(ComponentSupervisor.Timing.DEFAULT)) {
       if (role == PeerIdentity.Role.GATEWAY) {
         var monitor = new GatewayConfigurationMonitor(file, supervisor);
-        run(monitor.read(), supervisor, monitor::keepCopy);
+        run(withDefaultLog(monitor.read()), supervisor, monitor::keepCopy);
       } else {
-        run(NodeConfiguration.read(file, role), supervisor, () -> {});
+        run(withDefaultLog(NodeConfiguration.read(file, role)), supervisor, () -> {});
       }
     }
     return ExitCode.OK.code();
+  }
+
+  /// systemd lists the `LogsDirectory` of a unit in this variable, separated by colons.
+  private static NodeConfiguration withDefaultLog(NodeConfiguration node) {
+    var directories = System.getenv("LOGS_DIRECTORY");
+    return node.logDirectory() != null || directories == null || directories.isEmpty()
+        ? node
+        : node.withLogDirectory(Path.of(directories.split(":", 2)[0]));
   }
 
   private void run(

@@ -15,6 +15,9 @@ import java.util.Set;
 ///
 /// @param peer the client identity from the TLS handshake
 record NodeApiAuthenticator(PeerIdentity peer, List<String> trustedAddresses) {
+  /// Either one stands for both: the same users have both, and `curl localhost` may use either.
+  private static final Set<String> LOCALHOST = Set.of("127.0.0.1", "0:0:0:0:0:0:0:1");
+
   RequestAuthenticator authenticator() {
     return new RequestAuthenticator(
         List.of(this::byCertificate, this::byAddress), NodeApiAuthenticator::denied);
@@ -29,9 +32,15 @@ record NodeApiAuthenticator(PeerIdentity peer, List<String> trustedAddresses) {
   private Optional<CallerIdentity> byAddress(HttpServerRequest request) {
     boolean isTrusted =
         peer.role() == PeerIdentity.Role.ANONYMOUS
-            && trustedAddresses.contains(peer.id())
+            && isTrusted(peer.id())
             && RequestAuthenticator.hasKnownHost(request, Set.of());
     return isTrusted ? administrator(CallerIdentity.AuthMethod.ADDRESS, request) : Optional.empty();
+  }
+
+  private boolean isTrusted(String address) {
+    return LOCALHOST.contains(address)
+        ? trustedAddresses.stream().anyMatch(LOCALHOST::contains)
+        : trustedAddresses.contains(address);
   }
 
   /// Rejects requests from web pages, which inherit the browser's address and certificate. `Origin`

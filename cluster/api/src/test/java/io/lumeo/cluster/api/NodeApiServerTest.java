@@ -106,6 +106,25 @@ class NodeApiServerTest {
   }
 
   @Test
+  void trustInLocalhostCoversIpv4AndIpv6AndNothingElse() throws IOException {
+    var put = "PUT /files/a HTTP/1.1\r\nHost: %s\r\n\r\n";
+    var v4 = new PeerIdentity(PeerIdentity.Role.ANONYMOUS, "127.0.0.1");
+    var v6 =
+        new PeerIdentity(
+            PeerIdentity.Role.ANONYMOUS, InetAddress.ofLiteral("::1").getHostAddress());
+    var other = new PeerIdentity(PeerIdentity.Role.ANONYMOUS, "127.0.0.2");
+
+    for (var caller : List.of(v4, v6)) {
+      assertThat(ask(caller, put.formatted("localhost"))).startsWith("HTTP/1.1 403");
+      try (var local = new NodeApiServer(NODE, ROUTES, List.of(v4.id()), logged::add)) {
+        assertThat(ask(local, caller, put.formatted("localhost"))).startsWith("HTTP/1.1 200");
+        assertThat(ask(local, caller, put.formatted("rebound.example"))).startsWith("HTTP/1.1 403");
+        assertThat(ask(local, other, put.formatted("localhost"))).startsWith("HTTP/1.1 403");
+      }
+    }
+  }
+
+  @Test
   void changesAreLoggedWithTheCallerAndReadsAreNot() throws IOException {
     var put = "PUT /files/a?mode=1 HTTP/1.1\r\nHost: localhost\r\n\r\n";
     for (var caller : List.of(ADMIN, TRUSTED, UNAUTHENTICATED)) {

@@ -6,9 +6,14 @@ import io.lumeo.cluster.protocol.RpcHandler;
 import io.lumeo.cluster.protocol.SoftwareVersion;
 import java.io.IOException;
 import java.net.BindException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Deque;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -33,6 +38,10 @@ public final class TlsRpcServer implements AutoCloseable {
 
   private static final int BACKLOG = 256;
 
+  /// Literals, because a resolver may map the name to another address.
+  private static final List<InetAddress> LOCALHOST =
+      List.of(InetAddress.ofLiteral("127.0.0.1"), InetAddress.ofLiteral("::1"));
+
   /// The only way to detect a vanished peer. A live peer reconnects.
   private static final int IDLE_MILLIS = 10 * 60_000;
 
@@ -47,7 +56,7 @@ public final class TlsRpcServer implements AutoCloseable {
   private final NodeHttpConnection.Server http;
   private final Set<BufferedSocket> sockets = ConcurrentHashMap.newKeySet();
   private final Deque<BufferedSocket> unauthenticated = new ConcurrentLinkedDeque<>();
-  private final Thread acceptor;
+  private final Map<BufferedSocket.Acceptor, Thread> acceptors = new ConcurrentHashMap<>();
 
   private TlsRpcServer(
       BufferedSocket.Acceptor listener,
@@ -63,11 +72,6 @@ public final class TlsRpcServer implements AutoCloseable {
     this.revoked = credentials.revoked();
     this.service = service;
     this.http = http;
-    this.acceptor =
-        Thread.ofPlatform()
-            .daemon()
-            .name("accept-" + listener.getLocalPort())
-            .unstarted(this::accept);
   }
 
   /// Starts to listen.
@@ -94,20 +98,36 @@ public final class TlsRpcServer implements AutoCloseable {
       NodeHttpConnection.Server http,
       SoftwareVersion software)
       throws IOException {
-    var listener = new BufferedSocket.Acceptor();
-    try {
-      listener.setReuseAddress(true);
-      listener.bind(address, BACKLOG);
-    } catch (IOException e) {
-      listener.close();
-      throw new BindException(
-          ("cannot listen on %s:%d: %s; choose another address or port, or stop the process"
-                  + " that uses it")
-              .formatted(address.getHostString(), address.getPort(), e.getMessage()));
-    }
-    var server = new TlsRpcServer(listener, loop, credentials, service, http, software);
-    server.acceptor.start();
+    var server = new TlsRpcServer(bind(address), loop, credentials, service, http, software);
+    server.startAccepting(server.listener);
     return server;
+  }
+
+  /// Also serves HTTP and HTTPS on the same port of 127.0.0.1 and, if the machine has it, of `::1`.
+  /// It takes both or neither, because `localhost` must not lead to two programs. The cluster
+  /// protocol is not served there, so that this node never answers for another. Call at most once.
+  ///
+  /// @throws BindException if another program has one of them; the server keeps running
+  /// @throws IOException if the network interfaces cannot be read
+  public void serveHttpOnLocalhost() throws IOException {
+    var own = listener.getInetAddress();
+    if (own.isAnyLocalAddress()) {
+      return;
+    }
+    var bound = new ArrayList<BufferedSocket.Acceptor>();
+    try {
+      for (var address : LOCALHOST) {
+        if (!address.equals(own) && NetworkInterface.getByInetAddress(address) != null) {
+          bound.add(bind(new InetSocketAddress(address, port())));
+        }
+      }
+    } catch (IOException e) {
+      for (var each : bound) {
+        each.close();
+      }
+      throw e;
+    }
+    bound.forEach(this::startAccepting);
   }
 
   /// The port that it listens on.
@@ -118,19 +138,45 @@ public final class TlsRpcServer implements AutoCloseable {
   /// Stops listening and ends all connections. Afterwards the port is free.
   @Override
   public void close() throws IOException {
-    listener.close();
+    for (var each : acceptors.keySet()) {
+      each.close();
+    }
     try {
-      acceptor.join();
+      for (var thread : acceptors.values()) {
+        thread.join();
+      }
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
     sockets.forEach(BufferedSocket::abort);
   }
 
-  private void accept() {
-    while (!listener.isClosed()) {
+  private static BufferedSocket.Acceptor bind(InetSocketAddress address) throws IOException {
+    var acceptor = new BufferedSocket.Acceptor();
+    try {
+      acceptor.setReuseAddress(true);
+      acceptor.bind(address, BACKLOG);
+      return acceptor;
+    } catch (IOException e) {
+      acceptor.close();
+      throw new BindException(
+          ("cannot listen on %s:%d: %s; choose another address or port, or stop the process"
+                  + " that uses it")
+              .formatted(address.getHostString(), address.getPort(), e.getMessage()));
+    }
+  }
+
+  private void startAccepting(BufferedSocket.Acceptor acceptor) {
+    acceptors.put(
+        acceptor,
+        Thread.ofPlatform().daemon().name("accept-" + port()).start(() -> accept(acceptor)));
+  }
+
+  private void accept(BufferedSocket.Acceptor acceptor) {
+    boolean httpOnly = !acceptor.equals(listener);
+    while (!acceptor.isClosed()) {
       try {
-        var socket = listener.accept();
+        var socket = acceptor.accept();
         sockets.add(socket);
         unauthenticated.add(socket);
         if (unauthenticated.size() > MAX_UNAUTHENTICATED) {
@@ -139,9 +185,9 @@ public final class TlsRpcServer implements AutoCloseable {
         Thread.ofPlatform()
             .daemon()
             .name("from-" + socket.getRemoteSocketAddress())
-            .start(() -> serve(socket));
+            .start(() -> serve(socket, httpOnly));
       } catch (IOException e) {
-        if (!listener.isClosed()) {
+        if (!acceptor.isClosed()) {
           LOG.log(System.Logger.Level.WARNING, "cannot accept a connection: " + e.getMessage());
           LockSupport.parkNanos(ACCEPT_RETRY_DELAY.toNanos());
         }
@@ -149,12 +195,12 @@ public final class TlsRpcServer implements AutoCloseable {
     }
   }
 
-  private void serve(BufferedSocket socket) {
+  private void serve(BufferedSocket socket, boolean httpOnly) {
     try {
       socket.setSoTimeout(FramedTlsConnection.HANDSHAKE_MILLIS);
       int first = socket.peek();
       if (first == HANDSHAKE) {
-        serveTls(socket);
+        serveTls(socket, httpOnly);
       } else if (first >= 0) {
         http.serve(NodeHttpConnection.plain(socket));
       }
@@ -173,7 +219,8 @@ public final class TlsRpcServer implements AutoCloseable {
     }
   }
 
-  private void serveTls(BufferedSocket socket) throws IOException, InterruptedException {
+  private void serveTls(BufferedSocket socket, boolean httpOnly)
+      throws IOException, InterruptedException {
     var connection = FramedTlsConnection.accept(socket, tls, handshake);
     if (connection.peer().role() != PeerIdentity.Role.ANONYMOUS
         && !revoked.isRevoked(connection.subject())) {
@@ -183,7 +230,7 @@ public final class TlsRpcServer implements AutoCloseable {
     var asHttp = connection.asHttp(revoked);
     if (asHttp.isPresent()) {
       http.serve(asHttp.get());
-    } else {
+    } else if (!httpOnly) {
       new RpcServerConnection(loop, service, socket, connection, revoked).run();
     }
   }

@@ -21,6 +21,7 @@ import io.lumeo.problem.RemedyAction;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
+import java.net.BindException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -309,18 +310,36 @@ public final class ClusterNode implements Closeable {
             new NodeApiServer(
                 configuration.peer(), routes, configuration.apiTrustedAddresses(), requests));
     try {
-      port.register(
-          TlsRpcServer.listen(
-              new InetSocketAddress(configuration.listen(), configuration.port()),
-              loop,
-              credentials,
-              api.timed(interceptor.wrap(configuration.id(), loop, service)),
-              api));
+      var server =
+          port.register(
+              TlsRpcServer.listen(
+                  new InetSocketAddress(configuration.listen(), configuration.port()),
+                  loop,
+                  credentials,
+                  api.timed(interceptor.wrap(configuration.id(), loop, service)),
+                  api));
+      if (configuration.servesLocalhost()) {
+        serveLocalhost(server);
+      }
       return port;
     } catch (IOException | RuntimeException e) {
       try (port) {
         throw e;
       }
+    }
+  }
+
+  /// Localhost is shared by all nodes and servers of a machine, so the node starts without it. It
+  /// does not try again, which would take the port from a server that is restarting.
+  private void serveLocalhost(TlsRpcServer server) throws IOException {
+    try {
+      server.serveHttpOnLocalhost();
+    } catch (BindException e) {
+      LOG.log(
+          Level.WARNING,
+          "the REST API is only at {0}, and not on localhost: {1}",
+          configuration.endpoint(),
+          e.getMessage());
     }
   }
 }

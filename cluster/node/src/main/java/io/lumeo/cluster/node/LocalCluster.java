@@ -320,6 +320,9 @@ public final class LocalCluster {
     var keys = new LinkedHashMap<String, Object>();
     keys.put("node_id", name);
     keys.put("address", address);
+    if (!address.equals("127.0.0.1")) {
+      keys.put("listen", address); // leaves the ports of localhost to a cluster that lives there
+    }
     keys.put("port", freePort(address, basePort + number, taken));
     keys.put("host", "machine-" + number);
     keys.put("data_dir", "../" + name);

@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
 /// @param file the source file
 /// @param address the host name or IP address advertised to other nodes
 /// @param listen the bind address
+/// @param servesLocalhost whether the REST API is on localhost too; true unless the file sets
+///   `listen`
 /// @param host the machine name; replicas are spread across machines
 /// @param masters the seed addresses, each `host:port`; may be empty for a master
 /// @param joinToken needed until the node has its certificate
@@ -30,6 +32,7 @@ public record NodeConfiguration(
     String id,
     String address,
     String listen,
+    boolean servesLocalhost,
     int port,
     String host,
     Path dataDirectory,
@@ -43,6 +46,7 @@ public record NodeConfiguration(
 
   private static final int MAX_PORT = 65_535;
   private static final int MAX_THREADS = 10_000;
+  private static final int MAX_HEARTBEAT_MILLIS = 60_000;
 
   /// The index for a cache of this size uses a fifth of a datanode's heap.
   private static final long MAX_CACHE_BYTES = 16L << 30;
@@ -121,6 +125,7 @@ public record NodeConfiguration(
     var keys = NodeConfigParser.of(file, text);
     var id = keys.name("node_id");
     var address = keys.text("address").orElse("127.0.0.1");
+    var listen = keys.text("listen");
     int port = (int) keys.number("port", 1, MAX_PORT, defaultPort(role));
     var data = keys.path("data_dir").orElseGet(() -> keys.missing("data_dir", file));
     var masters = new ArrayList<>(keys.addresses("master_address"));
@@ -134,7 +139,8 @@ public record NodeConfiguration(
             file.toAbsolutePath(),
             id,
             address,
-            keys.text("listen").orElse(address),
+            listen.orElse(address),
+            listen.isEmpty(),
             port,
             keys.text("host").orElse(address),
             data,
@@ -209,6 +215,7 @@ public record NodeConfiguration(
         id,
         address,
         listen,
+        servesLocalhost,
         port,
         host,
         dataDirectory,
@@ -227,6 +234,26 @@ public record NodeConfiguration(
         id,
         address,
         listen,
+        servesLocalhost,
+        port,
+        host,
+        dataDirectory,
+        logDirectory,
+        masters,
+        joinToken,
+        timings,
+        role,
+        apiTrustedAddresses);
+  }
+
+  /// Returns a copy with another log directory.
+  public NodeConfiguration withLogDirectory(Path logDirectory) {
+    return new NodeConfiguration(
+        file,
+        id,
+        address,
+        listen,
+        servesLocalhost,
         port,
         host,
         dataDirectory,
@@ -244,17 +271,13 @@ public record NodeConfiguration(
         : role == PeerIdentity.Role.DATANODE ? 10_001 : 10_101;
   }
 
-  /// The heartbeat interval is at most a third of the suspect timeout, so that one late heartbeat
-  /// is harmless.
+  /// `heartbeat_interval` is an upper bound. A node sends heartbeats at least at the standard rate,
+  /// so that a late one is harmless, and so that the masters' timeouts suit all nodes.
   private static ClusterTimeouts timings(NodeConfigParser keys) throws StorageException {
     var standard = ClusterTimeouts.STANDARD;
-    long millis =
-        keys.number(
-            "heartbeat_interval",
-            100,
-            standard.suspect().toMillis() / 3,
-            standard.heartbeat().toMillis());
-    return standard.withHeartbeat(Duration.ofMillis(millis));
+    long standardMillis = standard.heartbeat().toMillis();
+    long maxMillis = keys.number("heartbeat_interval", 100, MAX_HEARTBEAT_MILLIS, standardMillis);
+    return standard.withHeartbeat(Duration.ofMillis(Math.min(maxMillis, standardMillis)));
   }
 
   private static MasterConfig master(NodeConfigParser keys, int port) throws StorageException {

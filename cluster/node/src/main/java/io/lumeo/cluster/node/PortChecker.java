@@ -31,8 +31,16 @@ public final class PortChecker {
     if (reason.isPresent()) {
       throw new StorageException.Busy(
           ("%s cannot listen on %s:%d: %s; free the port, or check 'address' and '%s' in"
-                  + " its configuration")
-              .formatted(node.id(), node.listen(), port, reason.get(), key));
+                  + " its configuration%s")
+              .formatted(
+                  node.id(),
+                  node.listen(),
+                  port,
+                  reason.get(),
+                  key,
+                  node.listen().equals("127.0.0.1")
+                      ? "; another node also takes its port on localhost, unless it has 'listen'"
+                      : ""));
     }
   }
 

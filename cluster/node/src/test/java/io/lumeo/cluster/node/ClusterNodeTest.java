@@ -7,10 +7,13 @@ import static org.awaitility.Awaitility.await;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.network.JoinToken;
+import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
+import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.status.EnrolledPeer;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.RecordCopy;
@@ -18,6 +21,7 @@ import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.net.InetAddress;
+import java.net.NetworkInterface;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.UnixDomainSocketAddress;
@@ -276,6 +280,56 @@ class ClusterNodeTest {
   }
 
   @Test
+  void theFirstNodeOnAPortAlsoServesItsApiOnLocalhost() throws IOException {
+    int port;
+    try (var free = new ServerSocket(0)) {
+      port = free.getLocalPort();
+    }
+    var first = gatewayOn("first", port);
+    var second = gatewayOn("second", port);
+    var health = "/api/v1/health";
+
+    try (var _ = ClusterNode.start(first, _ -> {});
+        var _ = ClusterNode.start(second, _ -> {});
+        var client = ClusterAdminClient.ofNode(first.certificates(), first.masters())) {
+      var owner = NodeCredentials.load(first.certificates()).clusterUuid();
+      for (var address : List.of("127.0.0.1", "::1")) {
+        if (NetworkInterface.getByInetAddress(InetAddress.ofLiteral(address)) != null) {
+          assertThat(get(address, port, health)).contains(owner);
+          assertThat(get(address, port, "/debug/pprof/heap")).startsWith("403");
+        }
+      }
+      assertThat(get(second, health)).contains("gateway-1").doesNotContain(owner);
+      var ping = new DatanodeRequest.Ping(null);
+      assertThatThrownBy(() -> client.call("127.0.0.1:" + port, ping, TestTimeouts.HANG))
+          .as("the cluster protocol")
+          .isInstanceOfSatisfying(
+              ClusterException.class,
+              e -> assertThat(e.code()).isEqualTo(ClusterException.Code.UNREACHABLE));
+    }
+    await().until(() -> PortChecker.isFree("127.0.0.1", port));
+  }
+
+  @Test
+  void aMasterRecordsARemovedDatanodeWithItsCertificate() throws IOException {
+    try (var cluster = InProcessCluster.start(directory, 1, 1, 0);
+        var admin = ClusterAdminClient.open(cluster.credentials())) {
+      var datanode = cluster.layout().node("datanode-1").peer();
+      var certificates = cluster.layout().node("master-1").certificates();
+      cluster.stop(datanode.id());
+
+      patiently(admin, new ClusterAdminRequest.RemoveNode(datanode.id()));
+      patiently(admin, new ClusterAdminRequest.Revoke(datanode));
+
+      await()
+          .atMost(TestTimeouts.HANG)
+          .untilAsserted(() ->
+              assertThat(NodeCredentials.load(certificates).removals())
+                  .containsExactly(new EnrolledPeer(datanode, 1)));
+    }
+  }
+
+  @Test
   void aNewClusterAvoidsPortsThatAreTaken() throws IOException {
     var address = LocalCluster.randomLoopback();
     int usual =
@@ -293,6 +347,19 @@ class ClusterNodeTest {
 
       assertThat(cluster.node("master-1").port()).isGreaterThan(usual);
     }
+  }
+
+  /// A gateway of a new cluster, with its own address and without `listen`.
+  private NodeConfiguration gatewayOn(String cluster, int port) throws IOException {
+    var shape = new LocalCluster.ClusterTopology(1, 0, 1, LocalCluster.randomLoopback());
+    return RecordCopy.of(
+            LocalCluster.create(new ClusterAdminDirectory(directory.resolve(cluster)), shape)
+                .node("gateway-1"))
+        .set(NodeConfiguration::port)
+        .to(port)
+        .set(NodeConfiguration::servesLocalhost)
+        .to(true)
+        .build();
   }
 
   private NodeConfiguration joining(
@@ -330,7 +397,11 @@ class ClusterNodeTest {
 
   /// The status code, a space, and the body.
   private static String get(NodeConfiguration node, String path) throws IOException {
-    try (var socket = new Socket(node.address(), node.port())) {
+    return get(node.address(), node.port(), path);
+  }
+
+  private static String get(String address, int port, String path) throws IOException {
+    try (var socket = new Socket(address, port)) {
       socket
           .getOutputStream()
           .write(

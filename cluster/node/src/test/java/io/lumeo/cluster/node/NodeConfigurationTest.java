@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -54,7 +55,7 @@ class NodeConfigurationTest {
             node_id: datanode-1
             data_dir: /data
             master_address: m1:9000, m2:9000
-            heartbeat_interval: 1000
+            heartbeat_interval: 250
             max_concurrent_writes: 100
             read_threads: 8
             read_cache_size: 1073741824
@@ -66,7 +67,7 @@ class NodeConfigurationTest {
             """);
 
     assertThat(datanode.masters()).containsExactly("m1:9000", "m2:9000");
-    assertThat(datanode.timings().heartbeat()).hasSeconds(1);
+    assertThat(datanode.timings().heartbeat()).hasMillis(250);
     assertThat(datanode.warnings())
         .singleElement()
         .asString()
@@ -77,6 +78,27 @@ class NodeConfigurationTest {
             new NodeConfiguration.DiskConfig("fast", Path.of("/data/fast"), 0, true));
     assertThat(datanode.role())
         .isEqualTo(new NodeConfiguration.DatanodeConfig("east", disks, 100, 8, 1 << 30, true));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"MASTER", "DATANODE", "GATEWAY"})
+  void theHeartbeatIntervalIsAnUpperBound(PeerIdentity.Role role) throws IOException {
+    var text =
+        """
+        {"node_id": "n", "data_dir": "d", "master_address": "m:1", "heartbeat_interval": 3000}
+        """;
+
+    assertThat(read("n.json", role, text).timings()).isEqualTo(ClusterTimeouts.STANDARD);
+  }
+
+  @Test
+  void anExplicitListenAddressIsTheOnlyOne() throws IOException {
+    var text = "node_id: n\ndata_dir: d\naddress: 10.0.0.1\n";
+
+    assertThat(read("a.yaml", PeerIdentity.Role.MASTER, text).servesLocalhost()).isTrue();
+    assertThat(
+            read("b.yaml", PeerIdentity.Role.MASTER, text + "listen: 10.0.0.1").servesLocalhost())
+        .isFalse();
   }
 
   @ParameterizedTest
