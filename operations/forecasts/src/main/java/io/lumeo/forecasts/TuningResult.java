@@ -1,6 +1,7 @@
 package io.lumeo.forecasts;
 
 import java.time.Instant;
+import java.util.Optional;
 import java.util.SortedMap;
 
 /// The result of one `lumeo tune` measurement.
@@ -14,4 +15,25 @@ public record TuningResult(
     SortedMap<String, String> parameters,
     SortedMap<String, Double> figures,
     String machine,
-    Instant at) {}
+    Instant at) {
+  /// The figure with the lower end of [#iopsInterval].
+  public static final String LOW_IOPS = "low_iops";
+
+  /// The figure with the upper end of [#iopsInterval].
+  public static final String HIGH_IOPS = "high_iops";
+
+  /// Returns the median number of reads or writes per second, or 0 if it was not measured.
+  public double iops() {
+    return figures.getOrDefault("write_iops", figures.getOrDefault("read_iops", 0.0));
+  }
+
+  /// Returns the confidence interval of [#iops]. There is none if the benchmark had too few rounds,
+  /// or was run by release 0.3.0 or earlier.
+  public Optional<MedianInterval> iopsInterval() {
+    var low = figures.get(LOW_IOPS);
+    var high = figures.get(HIGH_IOPS);
+    return low == null || high == null
+        ? Optional.empty()
+        : Optional.of(new MedianInterval(low, high));
+  }
+}

@@ -1,5 +1,6 @@
 package io.lumeo.tuning;
 
+import io.lumeo.forecasts.MedianInterval;
 import java.time.Duration;
 
 /// The size, time limit and rounds of a benchmark.
@@ -7,7 +8,7 @@ import java.time.Duration;
 /// @param regionBytes the region that each workload accesses, at least 1 MiB; it should far exceed
 ///   the disk's cache
 /// @param timeLimit the time after which a workload is stopped
-/// @param rounds the number of repetitions; medians are reported
+/// @param rounds the number of repetitions; medians are reported, and a recommendation needs five
 public record BenchmarkLimits(long regionBytes, Duration timeLimit, int rounds) {
   private static final long MIN_REGION_BYTES = 1 << 20;
 
@@ -19,8 +20,8 @@ public record BenchmarkLimits(long regionBytes, Duration timeLimit, int rounds) 
     }
   }
 
-  /// The default limits: 1 GiB, ten seconds, three rounds.
+  /// The default limits: 1 GiB, ten seconds, five rounds.
   public static BenchmarkLimits defaults() {
-    return new BenchmarkLimits(1 << 30, Duration.ofSeconds(10), 3);
+    return new BenchmarkLimits(1 << 30, Duration.ofSeconds(10), MedianInterval.MIN_ROUNDS);
   }
 }

@@ -3,6 +3,7 @@ package io.lumeo.tuning;
 import static io.lumeo.common.text.HumanFormat.approximateBytes;
 
 import io.lumeo.forecasts.TuningResult;
+import io.lumeo.tuning.CandidateComparison.Candidate;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -23,106 +24,90 @@ final class ChunkSizeAdvisor {
     SNAPSHOTS(
         "random writes with snapshots (databases, virtual machines)",
         FioWorkload.WRITE_AFTER_SNAPSHOT,
-        "write_iops",
         false),
-    RANDOM("random writes without snapshots", FioWorkload.FIRST_WRITE_RANDOM, "write_iops", false),
-    SEQUENTIAL(
-        "sequential writes (backups, media)",
-        FioWorkload.FIRST_WRITE_SEQUENTIAL,
-        "write_bytes_per_second",
-        true);
+    RANDOM("random writes without snapshots", FioWorkload.FIRST_WRITE_RANDOM, false),
+    SEQUENTIAL("sequential writes (backups, media)", FioWorkload.FIRST_WRITE_SEQUENTIAL, true);
 
     private final String description;
     private final FioWorkload workload;
-    private final String figure;
     private final boolean prefersLarge;
 
-    UseCase(String description, FioWorkload workload, String figure, boolean prefersLarge) {
+    UseCase(String description, FioWorkload workload, boolean prefersLarge) {
       this.description = description;
       this.workload = workload;
-      this.figure = figure;
       this.prefersLarge = prefersLarge;
     }
   }
 
-  private record Candidate(String chunk, long bytes, double score, double spaceRatio) {}
-
   private ChunkSizeAdvisor() {}
 
-  static List<TuningRecommendation> recommend(List<TuningResult> results) {
+  static List<TuningVerdict> recommend(List<TuningResult> results) {
     return List.of(UseCase.values()).stream()
         .flatMap(use -> recommend(use, results).stream())
         .toList();
   }
 
-  private static Optional<TuningRecommendation> recommend(UseCase use, List<TuningResult> results) {
+  private static Optional<TuningVerdict> recommend(UseCase use, List<TuningResult> results) {
     var candidates =
         results.stream()
             .filter(result -> isOf(result, use.workload))
-            .map(result -> candidate(result, use, results))
-            .sorted(Comparator.comparingLong(Candidate::bytes))
+            .map(result -> Candidate.of(result.parameters().getOrDefault("chunk", "0k"), result))
+            .sorted(Comparator.comparingLong(one -> TuningResultFormatter.parseChunk(one.name())))
             .toList();
-    var best = candidates.stream().max(Comparator.comparingDouble(Candidate::score));
-    if (best.isEmpty()) {
+    if (candidates.isEmpty()) {
       return Optional.empty();
     }
-    var good =
+    var figures =
         candidates.stream()
-            .filter(candidate -> candidate.score >= NEAR_BEST_RATIO * best.get().score)
+            .map(one ->
+                one.name() + " " + TuningResultFormatter.withInterval(one, iops -> rate(use, iops)))
             .toList();
-    var choice = use.prefersLarge ? good.getLast() : good.getFirst();
+    var comparison =
+        new CandidateComparison(
+            use.prefersLarge ? candidates.reversed() : candidates, NEAR_BEST_RATIO);
     return Optional.of(
-        new TuningRecommendation(
-            use.description, choice.chunk, reasons(use, choice, best.get(), candidates)));
+        comparison.verdict(
+            use.description,
+            List.of("%s: %s".formatted(use.workload.label(), String.join(", ", figures))),
+            choice -> reasons(use, choice.name(), comparison.fastest().name(), results)));
   }
 
   private static boolean isOf(TuningResult result, FioWorkload workload) {
     return workload.label().equals(result.parameters().get("workload"));
   }
 
-  private static Candidate candidate(TuningResult result, UseCase use, List<TuningResult> all) {
-    var chunk = result.parameters().getOrDefault("chunk", "0k");
-    var space =
-        all.stream()
-            .filter(other -> isOf(other, FioWorkload.FIRST_WRITE_RANDOM))
-            .filter(other -> chunk.equals(other.parameters().get("chunk")))
-            .mapToDouble(other -> other.figures().getOrDefault("space_ratio", 0.0))
-            .findFirst()
-            .orElse(0);
-    return new Candidate(
-        chunk,
-        TuningResultFormatter.parseChunk(chunk),
-        result.figures().getOrDefault(use.figure, 0.0),
-        space);
-  }
-
   private static List<String> reasons(
-      UseCase use, Candidate choice, Candidate best, List<Candidate> all) {
-    var figures =
-        all.stream()
-            .map(candidate -> candidate.chunk + " " + figure(use, candidate.score))
-            .toList();
+      UseCase use, String choice, String fastest, List<TuningResult> results) {
+    long chunkBytes = TuningResultFormatter.parseChunk(choice);
     return List.of(
-        "%s: %s".formatted(use.workload.label(), String.join(", ", figures)),
-        choice.equals(best)
-            ? "%s is the fastest".formatted(choice.chunk)
+        choice.equals(fastest)
+            ? "%s is the fastest".formatted(choice)
             : "%s is within 10 %% of %s, the fastest, and %s"
                 .formatted(
-                    choice.chunk,
-                    best.chunk,
+                    choice,
+                    fastest,
                     use.prefersLarge ? "needs less metadata" : "wastes less space"),
         "scattered 4 KiB writes allocate %s times their size"
-            .formatted(TuningResultFormatter.number(choice.spaceRatio)),
+            .formatted(TuningResultFormatter.number(spaceRatio(choice, results))),
         String.format(
             Locale.ROOT,
             "each TiB needs %s of metadata, which limits a pool to %s",
-            approximateBytes((double) (1L << 40) / choice.bytes * METADATA_BYTES_PER_CHUNK),
-            approximateBytes(MAX_METADATA_BYTES / METADATA_BYTES_PER_CHUNK * choice.bytes)));
+            approximateBytes((double) (1L << 40) / chunkBytes * METADATA_BYTES_PER_CHUNK),
+            approximateBytes(MAX_METADATA_BYTES / METADATA_BYTES_PER_CHUNK * chunkBytes)));
   }
 
-  private static String figure(UseCase use, double score) {
-    return use.figure.endsWith("iops")
-        ? TuningResultFormatter.number(score) + "/s"
-        : approximateBytes(score) + "/s";
+  private static double spaceRatio(String chunk, List<TuningResult> results) {
+    return results.stream()
+        .filter(result -> isOf(result, FioWorkload.FIRST_WRITE_RANDOM))
+        .filter(result -> chunk.equals(result.parameters().get("chunk")))
+        .mapToDouble(result -> result.figures().getOrDefault("space_ratio", 0.0))
+        .findFirst()
+        .orElse(0);
+  }
+
+  private static String rate(UseCase use, double iops) {
+    return use == UseCase.SEQUENTIAL
+        ? approximateBytes(iops * use.workload.blockBytes()) + "/s"
+        : TuningResultFormatter.number(iops) + "/s";
   }
 }

@@ -29,11 +29,12 @@ record FioRunner(HostCommandRunner host) {
   /// Runs a workload and returns its figures.
   ///
   /// @param totalBytes how much is written or read, at most once each place
-  BenchmarkMetrics run(FioWorkload workload, String device, long totalBytes, BenchmarkLimits effort)
+  BenchmarkMetrics run(
+      FioWorkload workload, String device, FioRange range, long totalBytes, Duration timeLimit)
       throws StorageSystemException {
     var command =
-        HostCommand.of(arguments(workload, device, totalBytes, effort))
-            .withTimeout(effort.timeLimit().plus(SLACK));
+        HostCommand.of(arguments(workload, device, range, totalBytes, timeLimit))
+            .withTimeout(timeLimit.plus(SLACK));
     var result = host.run(command);
     if (!result.succeeded()) {
       throw host.toFailure(command, result);
@@ -46,7 +47,7 @@ record FioRunner(HostCommandRunner host) {
   }
 
   private static List<String> arguments(
-      FioWorkload workload, String device, long totalBytes, BenchmarkLimits effort) {
+      FioWorkload workload, String device, FioRange range, long totalBytes, Duration timeLimit) {
     return List.of(
         "fio",
         "--name=" + workload.label(),
@@ -56,9 +57,10 @@ record FioRunner(HostCommandRunner host) {
         "--iodepth=" + workload.depth(),
         "--ioengine=libaio",
         "--direct=1",
-        "--size=" + effort.regionBytes(),
+        "--offset=" + range.offsetBytes(),
+        "--size=" + range.sizeBytes(),
         "--io_size=" + totalBytes,
-        "--runtime=" + effort.timeLimit().toSeconds(),
+        "--runtime=" + timeLimit.toSeconds(),
         "--end_fsync=" + (workload.writes() ? "1" : "0"),
         "--allow_file_create=0",
         SEED,

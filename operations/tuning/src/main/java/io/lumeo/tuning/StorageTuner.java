@@ -23,9 +23,7 @@ public final class StorageTuner {
   private static final String SNAPSHOT_COST = "snapshot-cost";
   private static final String LAYOUT = "layout";
 
-  /// A random workload writes this share of its region, so that it ends on slow disks too.
-  private static final int RANDOM_SHARE = 16;
-
+  private static final int MAX_SNAPSHOTS = 2;
   private static final long MIN_METADATA_BYTES = 4 << 20;
 
   private static final long DEFAULT_CHUNK_BYTES = 64 << 10;
@@ -97,10 +95,10 @@ public final class StorageTuner {
   private TuningReport end(
       TuningBenchmarkRun benchmark,
       String kind,
-      Function<List<TuningResult>, List<TuningRecommendation>> advice) {
+      Function<List<TuningResult>, List<TuningVerdict>> advice) {
     var results = benchmark.results(host.host(), clock.instant());
     baseline.add(results);
-    return new TuningReport(kind, results, advice.apply(results));
+    return TuningReport.of(kind, results, advice.apply(results));
   }
 
   /// Each round begins with another candidate, so that none always has the coldest disk.
@@ -161,20 +159,23 @@ public final class StorageTuner {
       BenchmarkLimits limits)
       throws StorageSystemException {
     var parameters = Map.of("chunk", TuningResultFormatter.chunk(chunk));
-    long randomBytes = limits.regionBytes() / RANDOM_SHARE;
+    var region = benchmark.region();
     var pool = group.pool(poolBytes, chunk, metadataBytes(poolBytes, chunk));
 
     var sparse = group.thin(pool, limits.regionBytes());
-    var first = benchmark.run(parameters, FioWorkload.FIRST_WRITE_RANDOM, sparse, randomBytes);
-    var written = Math.max(1, first.getOrDefault("done_bytes", 0.0));
+    var first =
+        benchmark.run(
+            parameters, FioWorkload.FIRST_WRITE_RANDOM, sparse, region, region.randomBytes());
+    double written = Math.max(1, TuningBenchmarkRun.doneBytes(first));
     first.put("space_ratio", ScratchPoolUsage.read(host, pool, chunk).dataBytes() / written);
 
     var whole = group.thin(pool, limits.regionBytes());
-    benchmark.run(parameters, FioWorkload.FIRST_WRITE_SEQUENTIAL, whole);
-    benchmark.run(parameters, FioWorkload.READ_RANDOM, whole, randomBytes);
-    benchmark.run(parameters, FioWorkload.OVERWRITE_RANDOM, whole, randomBytes);
+    var filled = benchmark.fill(parameters, FioWorkload.FIRST_WRITE_SEQUENTIAL, whole);
+    benchmark.run(parameters, FioWorkload.READ_RANDOM, whole, filled, filled.randomBytes());
+    benchmark.run(parameters, FioWorkload.OVERWRITE_RANDOM, whole, filled, filled.randomBytes());
     group.thinSnapshot(whole);
-    benchmark.run(parameters, FioWorkload.WRITE_AFTER_SNAPSHOT, whole, randomBytes);
+    benchmark.run(
+        parameters, FioWorkload.WRITE_AFTER_SNAPSHOT, whole, filled, filled.randomBytes());
   }
 
   // --- snapshot cost
@@ -196,10 +197,10 @@ public final class StorageTuner {
     try (var group = ScratchVolumeGroup.open(host, location, needed, consent)) {
       for (int round = 0; round < limits.rounds(); round++) {
         var thick = group.linear(region);
-        writes(benchmark, "classic", thick, region, () -> group.classicSnapshot(thick, store));
+        writes(benchmark, "classic", thick, () -> group.classicSnapshot(thick, store));
         group.clear();
         var thin = group.thin(group.pool(poolBytes, DEFAULT_CHUNK_BYTES, metadata), region);
-        writes(benchmark, "thin", thin, region, () -> group.thinSnapshot(thin));
+        writes(benchmark, "thin", thin, () -> group.thinSnapshot(thin));
         group.clear();
       }
     }
@@ -211,23 +212,26 @@ public final class StorageTuner {
     ScratchVolume create() throws StorageSystemException;
   }
 
-  /// Fills the volume first, so that provisioning does not affect the comparison.
+  /// Fills the volume first, so that provisioning does not affect the comparison. Each number of
+  /// snapshots has its own range, in which no earlier snapshot has a copy yet.
   private static void writes(
-      TuningBenchmarkRun benchmark,
-      String kind,
-      ScratchVolume volume,
-      long region,
-      VolumeFactory snapshot)
+      TuningBenchmarkRun benchmark, String kind, ScratchVolume volume, VolumeFactory snapshot)
       throws StorageSystemException {
-    long randomBytes = region / RANDOM_SHARE;
-    benchmark.run(Map.of("snapshot", kind, "snapshots", "0"), FioWorkload.WRITE_SEQUENTIAL, volume);
-    for (int snapshots = 0; snapshots <= 2; snapshots++) {
+    var filled =
+        benchmark.fill(
+            Map.of("snapshot", kind, "snapshots", "0"), FioWorkload.WRITE_SEQUENTIAL, volume);
+    for (int snapshots = 0; snapshots <= MAX_SNAPSHOTS; snapshots++) {
       if (snapshots > 0) {
         snapshot.create();
       }
       var parameters = Map.of("snapshot", kind, "snapshots", Integer.toString(snapshots));
-      benchmark.run(parameters, FioWorkload.WRITE_AFTER_SNAPSHOT, volume, randomBytes);
-      benchmark.run(parameters, FioWorkload.WRITE_AGAIN, volume, randomBytes);
+      var range = filled.part(snapshots, MAX_SNAPSHOTS + 1);
+      var first =
+          benchmark.run(
+              parameters, FioWorkload.WRITE_AFTER_SNAPSHOT, volume, range, range.randomBytes());
+      // Rewrites are faster, and would otherwise reach blocks that the time limit left unwritten.
+      benchmark.run(
+          parameters, FioWorkload.WRITE_AGAIN, volume, range, TuningBenchmarkRun.doneBytes(first));
     }
   }
 
@@ -249,7 +253,7 @@ public final class StorageTuner {
               LAYOUT, fio, limits, progress, limits.rounds() * layouts.size() * 4);
       for (int round = 0; round < limits.rounds(); round++) {
         for (var layout : rotated(layouts, round)) {
-          layout(benchmark, layout, region / RANDOM_SHARE);
+          layout(benchmark, layout);
           group.clear();
         }
       }
@@ -281,13 +285,13 @@ public final class StorageTuner {
     return layouts;
   }
 
-  private static void layout(TuningBenchmarkRun benchmark, Layout layout, long randomBytes)
+  private static void layout(TuningBenchmarkRun benchmark, Layout layout)
       throws StorageSystemException {
     var volume = layout.factory().create();
     var parameters = Map.of("layout", layout.name());
-    benchmark.run(parameters, FioWorkload.WRITE_SEQUENTIAL, volume);
-    benchmark.run(parameters, FioWorkload.READ_SEQUENTIAL, volume);
-    benchmark.run(parameters, FioWorkload.OVERWRITE_RANDOM, volume, randomBytes);
-    benchmark.run(parameters, FioWorkload.READ_RANDOM, volume, randomBytes);
+    var filled = benchmark.fill(parameters, FioWorkload.WRITE_SEQUENTIAL, volume);
+    benchmark.run(parameters, FioWorkload.READ_SEQUENTIAL, volume, filled, filled.sizeBytes());
+    benchmark.run(parameters, FioWorkload.OVERWRITE_RANDOM, volume, filled, filled.randomBytes());
+    benchmark.run(parameters, FioWorkload.READ_RANDOM, volume, filled, filled.randomBytes());
   }
 }

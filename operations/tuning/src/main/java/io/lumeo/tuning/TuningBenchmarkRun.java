@@ -1,6 +1,7 @@
 package io.lumeo.tuning;
 
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.forecasts.MedianInterval;
 import io.lumeo.forecasts.TuningResult;
 import io.lumeo.storage.StorageSystemException;
 import java.time.Instant;
@@ -15,6 +16,8 @@ import java.util.TreeMap;
 /// Runs the workloads of one benchmark, reports progress, honors cancellation, and collects results
 /// by parameters. Not thread-safe.
 final class TuningBenchmarkRun {
+  private static final String DONE_BYTES = "done_bytes";
+
   private final String kind;
   private final FioRunner fio;
   private final BenchmarkLimits limits;
@@ -34,11 +37,23 @@ final class TuningBenchmarkRun {
     this.total = total;
   }
 
-  /// Measures a workload over the whole region.
-  SortedMap<String, Double> run(
-      Map<String, String> parameters, FioWorkload workload, ScratchVolume volume)
+  /// Returns the whole region.
+  FioRange region() {
+    return new FioRange(0, limits.regionBytes());
+  }
+
+  /// Measures a sequential write to the region, and returns the range that it filled within the
+  /// time limit. Later workloads must stay in it, because a thin volume reads holes without I/O and
+  /// allocates when they are written.
+  FioRange fill(Map<String, String> parameters, FioWorkload workload, ScratchVolume volume)
       throws StorageSystemException {
-    return run(parameters, workload, volume, limits.regionBytes());
+    var figures = run(parameters, workload, volume, region(), limits.regionBytes());
+    return new FioRange(0, doneBytes(figures));
+  }
+
+  /// Returns the bytes that a measurement transferred within the time limit.
+  static long doneBytes(Map<String, Double> figures) {
+    return figures.getOrDefault(DONE_BYTES, 0.0).longValue();
   }
 
   /// Measures a workload.
@@ -46,14 +61,18 @@ final class TuningBenchmarkRun {
   /// @param totalBytes the bytes to write or read
   /// @return the metrics, to which the caller may add
   SortedMap<String, Double> run(
-      Map<String, String> parameters, FioWorkload workload, ScratchVolume volume, long totalBytes)
+      Map<String, String> parameters,
+      FioWorkload workload,
+      ScratchVolume volume,
+      FioRange range,
+      long totalBytes)
       throws StorageSystemException {
     var key = new TreeMap<>(parameters);
     key.put("workload", workload.label());
     step(key);
-    var figures = fio.run(workload, volume.device(), totalBytes, limits);
+    var figures = fio.run(workload, volume.device(), range, totalBytes, limits.timeLimit());
     var named = new TreeMap<>(figures.toMap(workload.writes() ? "write" : "read"));
-    named.put("done_bytes", (double) figures.bytes());
+    named.put(DONE_BYTES, (double) figures.bytes());
     measured.computeIfAbsent(key, _ -> new ArrayList<>()).add(named);
     done++;
     return named;
@@ -68,23 +87,29 @@ final class TuningBenchmarkRun {
     progress.report(kind + ": " + String.join(", ", key.values()), done, total);
   }
 
-  /// The median of each figure over the rounds.
+  /// Returns the median of each figure over the rounds, and the confidence interval of the rate.
   List<TuningResult> results(String machine, Instant at) {
     progress.report(kind + ": done", done, total);
     return measured.entrySet().stream()
         .map(entry ->
             new TuningResult(
-                kind, new TreeMap<>(entry.getKey()), medians(entry.getValue()), machine, at))
+                kind, new TreeMap<>(entry.getKey()), summarize(entry.getValue()), machine, at))
         .toList();
   }
 
-  private static SortedMap<String, Double> medians(List<SortedMap<String, Double>> rounds) {
+  private static SortedMap<String, Double> summarize(List<SortedMap<String, Double>> rounds) {
     var medians = new TreeMap<String, Double>();
     for (var name : rounds.getFirst().keySet()) {
       medians.put(
           name,
           median(rounds.stream().mapToDouble(round -> round.getOrDefault(name, 0.0)).toArray()));
     }
+    var rate = medians.containsKey("write_iops") ? "write_iops" : "read_iops";
+    MedianInterval.of(rounds.stream().mapToDouble(round -> round.getOrDefault(rate, 0.0)).toArray())
+        .ifPresent(interval -> {
+          medians.put(TuningResult.LOW_IOPS, interval.low());
+          medians.put(TuningResult.HIGH_IOPS, interval.high());
+        });
     return medians;
   }
 

@@ -1,6 +1,8 @@
 package io.lumeo.tuning;
 
+import io.lumeo.tuning.CandidateComparison.Candidate;
 import java.util.Locale;
+import java.util.function.DoubleFunction;
 
 /// Formats ratios, sizes and rates for display.
 final class TuningResultFormatter {
@@ -14,6 +16,16 @@ final class TuningResultFormatter {
   /// `2.35×`.
   static String times(double ratio) {
     return String.format(Locale.ROOT, "%.2f×", ratio);
+  }
+
+  /// Formats a candidate's rate with its confidence interval: `950/s (900/s to 990/s)`.
+  static String withInterval(Candidate candidate, DoubleFunction<String> format) {
+    return format.apply(candidate.rate())
+        + candidate
+            .interval()
+            .map(range ->
+                " (%s to %s)".formatted(format.apply(range.low()), format.apply(range.high())))
+            .orElse("");
   }
 
   /// A size of chunks as results and LVM name it: `64k`, `1m`.

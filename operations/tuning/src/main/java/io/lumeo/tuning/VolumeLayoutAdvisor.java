@@ -1,6 +1,7 @@
 package io.lumeo.tuning;
 
 import io.lumeo.forecasts.TuningResult;
+import io.lumeo.tuning.CandidateComparison.Candidate;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -9,7 +10,7 @@ import java.util.Map;
 /// Recommends a volume layout from measurements. Pure. A more complex layout must be more than 5 %
 /// faster.
 final class VolumeLayoutAdvisor {
-  private static final double MIN_SPEEDUP = 1.05;
+  private static final double NEAR_BEST_RATIO = 0.95;
 
   private static final List<String> SIMPLEST_FIRST =
       List.of("linear", "thin", "striped", "mirrored", "thin-fast-metadata");
@@ -28,21 +29,19 @@ final class VolumeLayoutAdvisor {
           "thin-fast-metadata",
           "the pool is lost if its metadata device fails; mirror that device");
 
-  private record UseCase(String description, FioWorkload workload, String figure) {}
+  private record UseCase(String description, FioWorkload workload) {}
 
   private static final List<UseCase> USES =
       List.of(
-          new UseCase("sequential reads", FioWorkload.READ_SEQUENTIAL, "read_bytes_per_second"),
-          new UseCase("sequential writes", FioWorkload.WRITE_SEQUENTIAL, "write_bytes_per_second"),
-          new UseCase("random reads", FioWorkload.READ_RANDOM, "read_iops"),
-          new UseCase("random writes", FioWorkload.OVERWRITE_RANDOM, "write_iops"));
-
-  private record Candidate(String layout, double score) {}
+          new UseCase("sequential reads", FioWorkload.READ_SEQUENTIAL),
+          new UseCase("sequential writes", FioWorkload.WRITE_SEQUENTIAL),
+          new UseCase("random reads", FioWorkload.READ_RANDOM),
+          new UseCase("random writes", FioWorkload.OVERWRITE_RANDOM));
 
   private VolumeLayoutAdvisor() {}
 
-  static List<TuningRecommendation> of(List<TuningResult> results) {
-    var recommendations = new ArrayList<TuningRecommendation>();
+  static List<TuningVerdict> of(List<TuningResult> results) {
+    var recommendations = new ArrayList<TuningVerdict>();
     for (var use : USES) {
       var candidates = candidates(results, use);
       if (candidates.size() > 1) {
@@ -55,35 +54,25 @@ final class VolumeLayoutAdvisor {
   private static List<Candidate> candidates(List<TuningResult> results, UseCase use) {
     return results.stream()
         .filter(result -> use.workload.label().equals(result.parameters().get("workload")))
-        .map(result ->
-            new Candidate(
-                result.parameters().getOrDefault("layout", ""),
-                result.figures().getOrDefault(use.figure, 0.0)))
-        .sorted(Comparator.comparingInt(candidate -> SIMPLEST_FIRST.indexOf(candidate.layout)))
+        .map(result -> Candidate.of(result.parameters().getOrDefault("layout", ""), result))
+        .sorted(Comparator.comparingInt(candidate -> SIMPLEST_FIRST.indexOf(candidate.name())))
         .toList();
   }
 
-  private static TuningRecommendation recommend(UseCase use, List<Candidate> candidates) {
-    var choice = candidates.getFirst();
-    for (var candidate : candidates) {
-      if (candidate.score > choice.score * MIN_SPEEDUP) {
-        choice = candidate;
-      }
-    }
+  private static TuningVerdict recommend(UseCase use, List<Candidate> candidates) {
     var simplest = candidates.getFirst();
     var figures =
         candidates.stream()
-            .map(candidate ->
-                "%s %s"
-                    .formatted(
-                        candidate.layout,
-                        TuningResultFormatter.times(candidate.score / simplest.score)))
+            .map(one ->
+                one.name()
+                    + " "
+                    + TuningResultFormatter.withInterval(
+                        one, iops -> TuningResultFormatter.times(iops / simplest.rate())))
             .toList();
-    return new TuningRecommendation(
-        use.description,
-        choice.layout,
-        List.of(
-            "relative to %s: %s".formatted(simplest.layout, String.join(", ", figures)),
-            CAVEATS.getOrDefault(choice.layout, "")));
+    return new CandidateComparison(candidates, NEAR_BEST_RATIO)
+        .verdict(
+            use.description,
+            List.of("relative to %s: %s".formatted(simplest.name(), String.join(", ", figures))),
+            choice -> List.of(CAVEATS.getOrDefault(choice.name(), "")));
   }
 }

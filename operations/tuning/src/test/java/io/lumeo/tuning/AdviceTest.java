@@ -16,8 +16,17 @@ class AdviceTest {
 
   private static TuningResult result(
       String kind, Map<String, String> parameters, Map<String, Double> figures) {
-    return new TuningResult(
-        kind, new TreeMap<>(parameters), new TreeMap<>(figures), "here", Instant.EPOCH);
+    var all = new TreeMap<>(figures);
+    double iops = figures.getOrDefault("write_iops", figures.getOrDefault("read_iops", 0.0));
+    all.put(TuningResult.LOW_IOPS, iops * 0.99);
+    all.put(TuningResult.HIGH_IOPS, iops * 1.01);
+    return new TuningResult(kind, new TreeMap<>(parameters), all, "here", Instant.EPOCH);
+  }
+
+  private static List<TuningRecommendation> conclusive(List<TuningVerdict> verdicts) {
+    var report = TuningReport.of("any", List.of(), verdicts);
+    assertThat(report.inconclusive()).isEmpty();
+    return report.recommendations();
   }
 
   // --- chunks
@@ -42,7 +51,7 @@ class AdviceTest {
         result(
             "chunk-size",
             Map.of("chunk", chunk, "workload", "first-write-sequential"),
-            Map.of("write_bytes_per_second", sequential)));
+            Map.of("write_iops", sequential / (256 << 10))));
   }
 
   @Test
@@ -51,18 +60,20 @@ class AdviceTest {
     chunk(results, "1m", 200, 2400, 99e6);
     chunk(results, "64k", 950, 2500, 50e6);
     chunk(results, "256k", 1000, 2450, 100e6);
-    var advice = ChunkSizeAdvisor.recommend(results);
+    var advice = conclusive(ChunkSizeAdvisor.recommend(results));
     assertThat(advice).extracting(TuningRecommendation::choice).containsExactly("64k", "64k", "1m");
     assertThat(advice.getFirst().use()).contains("databases");
     assertThat(advice.getFirst().reasons())
         .containsExactly(
-            "write-after-snapshot: 64k 950/s, 256k 1000/s, 1m 200/s",
+            "write-after-snapshot: 64k 950/s (941/s to 960/s), 256k 1000/s (990/s to 1010/s), 1m 200/s (198/s to 202/s)",
             "64k is within 10 % of 256k, the fastest, and wastes less space",
             "scattered 4 KiB writes allocate 16 times their size",
             "each TiB needs 1 GiB of metadata, which limits a pool to 15.8 TiB");
     assertThat(advice.getLast().reasons())
         .contains("1m is within 10 % of 256k, the fastest, and needs less metadata")
-        .contains("first-write-sequential: 64k 47.7 MiB/s, 256k 95.4 MiB/s, 1m 94.4 MiB/s");
+        .anyMatch(line ->
+            line.startsWith(
+                "first-write-sequential: 64k 47.7 MiB/s (47.2 MiB/s to 48.2 MiB/s), 256k 95.4"));
   }
 
   @Test
@@ -70,7 +81,7 @@ class AdviceTest {
     var results = new ArrayList<TuningResult>();
     chunk(results, "64k", 100, 100, 100);
     chunk(results, "512k", 1000, 1000, 10);
-    var advice = ChunkSizeAdvisor.recommend(results);
+    var advice = conclusive(ChunkSizeAdvisor.recommend(results));
     assertThat(advice)
         .extracting(TuningRecommendation::choice)
         .containsExactly("512k", "512k", "64k");
@@ -112,15 +123,15 @@ class AdviceTest {
     writes(results, "thin", 0, 900, 900);
     writes(results, "thin", 1, 450, 900);
     writes(results, "thin", 2, 450, 900);
-    var advice = SnapshotCostAdvisor.recommend(results);
+    var advice = conclusive(SnapshotCostAdvisor.recommend(results));
     assertThat(advice).extracting(TuningRecommendation::choice).containsExactly("thin", "thin");
     assertThat(advice.getFirst().reasons())
         .contains(
-            "with 1 classic snapshot, random first writes run at 0.25× the baseline rate,"
-                + " and rewrites at 0.90×",
-            "with 1 thin snapshot, random first writes run at 0.50× the baseline rate, and"
-                + " rewrites at 1.00×");
-    assertThat(advice.getLast().reasons().getFirst()).startsWith("with 2 classic snapshots");
+            "with 1 classic snapshot, random first writes run at 0.25× (0.25× to 0.26×) the baseline rate,"
+                + " and rewrites at 0.90× (0.88× to 0.92×)",
+            "with 1 thin snapshot, random first writes run at 0.50× (0.49× to 0.51×) the baseline rate, and"
+                + " rewrites at 1.00× (0.98× to 1.02×)");
+    assertThat(advice.getLast().reasons().getFirst()).startsWith("with 2 thin snapshots");
   }
 
   @Test
@@ -130,7 +141,7 @@ class AdviceTest {
     writes(results, "classic", 1, 800, 900);
     writes(results, "thin", 0, 1000, 900);
     writes(results, "thin", 1, 400, 900);
-    assertThat(SnapshotCostAdvisor.recommend(results))
+    assertThat(conclusive(SnapshotCostAdvisor.recommend(results)))
         .extracting(TuningRecommendation::choice)
         .containsExactly("classic");
   }
@@ -140,7 +151,7 @@ class AdviceTest {
     var results = new ArrayList<TuningResult>();
     writes(results, "thin", 0, 1000, 900);
     writes(results, "thin", 1, 400, 900);
-    assertThat(SnapshotCostAdvisor.recommend(results)).isEmpty();
+    assertThat(conclusive(SnapshotCostAdvisor.recommend(results))).isEmpty();
   }
 
   // --- layouts
@@ -162,10 +173,10 @@ class AdviceTest {
   void aLayoutIsChosenWhenItIsWorthIt() {
     var results = new ArrayList<TuningResult>();
     layout(results, "mirrored", 2100, 700);
-    layout(results, "striped", 2050, 1030);
+    layout(results, "striped", 2050, 1020);
     layout(results, "linear", 1000, 1000);
     layout(results, "thin", 900, 800);
-    var advice = VolumeLayoutAdvisor.of(results);
+    var advice = conclusive(VolumeLayoutAdvisor.of(results));
     assertThat(advice)
         .extracting(TuningRecommendation::use)
         .containsExactly("random reads", "random writes");
@@ -174,7 +185,7 @@ class AdviceTest {
         .containsExactly("striped", "linear");
     assertThat(advice.getFirst().reasons())
         .containsExactly(
-            "relative to linear: linear 1.00×, thin 0.90×, striped 2.05×, mirrored 2.10×",
+            "relative to linear: linear 1.00× (0.99× to 1.01×), thin 0.90× (0.89× to 0.91×), striped 2.05× (2.03× to 2.07×), mirrored 2.10× (2.08× to 2.12×)",
             "a striped volume is lost if any of its devices fails, and needs space on all"
                 + " of them to grow");
   }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.json.Json;
 import io.lumeo.forecasts.TuningResult;
 import io.lumeo.forecasts.TuningResultStore;
 import io.lumeo.state.StateDatabase;
@@ -77,7 +78,9 @@ class StorageTunerTest {
     assertThat(study.results())
         .extracting(result -> result.parameters().get("chunk"))
         .containsOnly("64k", "256k");
-    assertThat(study.recommendations()).hasSize(3);
+    assertThat(study.recommendations()).as("two rounds support none").isEmpty();
+    assertThat(study.inconclusive()).hasSize(3);
+    assertThat(Json.writeString(study)).contains("\"inconclusive\"", "too few rounds");
     assertThat(baseline.find("chunk-size", "scripted"))
         .containsExactlyInAnyOrderElementsOf(study.results());
     var random =
@@ -99,13 +102,28 @@ class StorageTunerTest {
 
   @Test
   void snapshotsOfBothKindsAreCompared() throws StorageSystemException {
-    var study = tuner().snapshotCost(VG, LITTLE);
-    assertThat(study.results()).hasSize(2 * 7);
+    var study = tuner().snapshotCost(VG, BenchmarkLimits.defaults());
+    assertThat(study.results())
+        .hasSize(2 * 7)
+        .allMatch(result -> result.iopsInterval().isPresent());
     assertThat(study.recommendations())
         .extracting(TuningRecommendation::use)
         .containsExactly("one snapshot at a time", "several snapshots");
     assertThat(host.isAsBefore()).isTrue();
     assertThat(host.fioDevices).allMatch(device -> device.startsWith("/dev/vg/lumeo_tune_"));
+  }
+
+  /// The recorded fio always stops after 1 MiB, as at the time limit on a slow disk.
+  @Test
+  void snapshotsAreMeasuredInSeparatePartsOfWhatWasFilled() throws StorageSystemException {
+    var commands = ScriptedCommandRunner.answering(host);
+    tuner(commands, true, ProgressMonitor.none()).snapshotCost(VG, LITTLE);
+    assertThat(commands.executed())
+        .filteredOn(command -> command.arguments().contains("--name=write-after-snapshot"))
+        .map(command ->
+            String.join(" ", command.arguments())
+                .replaceAll(".*--offset=(\\d+) --size=(\\d+).*", "$1+$2"))
+        .containsOnly("0+327680", "327680+327680", "655360+327680");
   }
 
   @Test
@@ -114,7 +132,7 @@ class StorageTunerTest {
     assertThat(study.results())
         .extracting(result -> result.parameters().get("layout"))
         .containsOnly("linear", "striped", "mirrored", "thin", "thin-fast-metadata");
-    assertThat(study.recommendations()).hasSize(4);
+    assertThat(study.inconclusive()).hasSize(4);
     assertThat(host.isAsBefore()).isTrue();
     assertThat(questions.getFirst())
         .isEqualTo(

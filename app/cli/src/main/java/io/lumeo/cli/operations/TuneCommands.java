@@ -7,7 +7,6 @@ import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.forecasts.TuningResult;
 import io.lumeo.service.monitoring.TuningService;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.tuning.TuningRecommendation;
 import io.lumeo.tuning.TuningReport;
 import java.io.IOException;
 import java.util.List;
@@ -71,13 +70,19 @@ record TuneCommands(CliSession session) {
         () -> {
           printer.table(study.results(), RESULTS);
           printer.line("");
-          study.recommendations().forEach(advice -> print(printer, advice));
+          study
+              .recommendations()
+              .forEach(advice -> print(printer, advice.use(), advice.choice(), advice.reasons()));
+          study
+              .inconclusive()
+              .forEach(open -> print(printer, open.use(), "no conclusion", open.reasons()));
         });
   }
 
-  private static void print(ResultPrinter printer, TuningRecommendation advice) {
-    printer.line("for %s: %s".formatted(advice.use(), advice.choice()));
-    advice.reasons().forEach(reason -> printer.line("    " + reason));
+  private static void print(
+      ResultPrinter printer, String use, String verdict, List<String> reasons) {
+    printer.line("for %s: %s".formatted(use, verdict));
+    reasons.forEach(reason -> printer.line("    " + reason));
   }
 
   private static String formatParameters(Map<String, String> parameters) {

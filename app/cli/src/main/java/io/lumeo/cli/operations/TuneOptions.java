@@ -55,9 +55,9 @@ final class TuneOptions extends CliHostOptions {
   @Option(
       names = "--rounds",
       paramLabel = "N",
-      defaultValue = "3",
-      description = "Number of rounds; the median is reported (default: 3).")
-  private int rounds = 3;
+      defaultValue = "5",
+      description = "Number of rounds; a recommendation needs at least 5 (default: 5).")
+  private int rounds = 5;
 
   @Option(
       names = {"-y", "--yes"},

@@ -2,6 +2,7 @@ package io.lumeo.agent.monitoring;
 
 import io.lumeo.alerts.MetricUnit;
 import io.lumeo.forecasts.Forecaster;
+import io.lumeo.forecasts.MedianInterval;
 import io.lumeo.forecasts.SampleAggregate;
 import io.lumeo.forecasts.SampleResolution;
 import io.lumeo.forecasts.SeriesKey;
@@ -57,37 +58,49 @@ record BenchmarkLimits(List<TuningResult> results) {
   /// A sentence for each volume with classic snapshots, on what they cost it.
   List<String> snapshotCosts(Inventory inventory) {
     var notes = new ArrayList<String>();
-    var without = writesAfter(0);
-    for (var volume : without > 0 ? inventory.volumes() : List.<Volume>of()) {
+    for (var volume : inventory.volumes()) {
       var classic =
           inventory.snapshotsOf(volume.uuid()).stream()
               .filter(snapshot -> snapshot.kind() == Volume.Kind.CLASSIC_SNAPSHOT)
               .count();
-      var with = classic == 0 ? 0 : writesAfter(Math.min(classic, MAX_SNAPSHOTS));
-      if (with > 0) {
-        notes.add(
-            ("%s has %d classic %s: random first writes run at %s of the rate without"
-                    + " snapshots, as measured on this machine; delete unneeded snapshots.")
-                .formatted(
-                    inventory.nameOf(volume),
-                    classic,
-                    classic == 1 ? "snapshot" : "snapshots",
-                    MetricUnit.RATIO.format(with / without)));
+      if (classic > 0) {
+        writesAfter(0)
+            .flatMap(without ->
+                writesAfter(Math.min(classic, MAX_SNAPSHOTS)).map(with -> cost(with, without)))
+            .ifPresent(cost ->
+                notes.add(
+                    "%s has %d classic %s: %s."
+                        .formatted(
+                            inventory.nameOf(volume),
+                            classic,
+                            classic == 1 ? "snapshot" : "snapshots",
+                            cost)));
       }
     }
     return notes;
   }
 
-  private double writesAfter(long snapshots) {
-    var with =
+  private static String cost(TuningResult with, TuningResult without) {
+    return with.iopsInterval()
+            .flatMap(range -> without.iopsInterval().map(range::dividedBy))
+            .filter(ratio -> ratio.high() < 1)
+            .isPresent()
+        ? "random first writes run at %s of the rate without snapshots, as measured on this machine; delete unneeded snapshots"
+            .formatted(MetricUnit.RATIO.format(with.iops() / without.iops()))
+        : "the last benchmark supports no conclusion about the write cost; repeat it on an idle machine, with at least %d rounds"
+            .formatted(MedianInterval.MIN_ROUNDS);
+  }
+
+  private Optional<TuningResult> writesAfter(long snapshots) {
+    return find(
+        "snapshot-cost",
         Map.of(
             "snapshot",
             "classic",
             "snapshots",
             Long.toString(snapshots),
             "workload",
-            "write-after-snapshot");
-    return figure("snapshot-cost", with, "write_iops");
+            "write-after-snapshot"));
   }
 
   /// The past and forecast load of the machine's volumes, without idle ones and unmeasured layouts.
@@ -108,13 +121,10 @@ record BenchmarkLimits(List<TuningResult> results) {
           case THICK -> thick(volume);
           case CLASSIC_SNAPSHOT, OTHER -> "";
         };
-    var limit =
-        new Limit(
-            layout,
-            figure("layout", Map.of("layout", layout, "workload", "read-random"), "read_iops"),
-            figure(
-                "layout", Map.of("layout", layout, "workload", "overwrite-random"), "write_iops"));
-    return limit.reads() > 0 && limit.writes() > 0 ? Optional.of(limit) : Optional.empty();
+    return find("layout", Map.of("layout", layout, "workload", "read-random"))
+        .flatMap(reads ->
+            find("layout", Map.of("layout", layout, "workload", "overwrite-random"))
+                .map(writes -> new Limit(layout, reads.iops(), writes.iops())));
   }
 
   private static String thick(Volume volume) {
@@ -124,14 +134,11 @@ record BenchmarkLimits(List<TuningResult> results) {
     return volume.layout().stripes() > 1 ? "striped" : "linear";
   }
 
-  /// 0 if it was not measured with these parameters.
-  private double figure(String benchmark, Map<String, String> parameters, String figure) {
+  private Optional<TuningResult> find(String benchmark, Map<String, String> parameters) {
     return results.stream()
-        .filter(result -> result.kind().equals(benchmark))
+        .filter(result -> result.kind().equals(benchmark) && result.iops() > 0)
         .filter(result -> result.parameters().entrySet().containsAll(parameters.entrySet()))
-        .mapToDouble(result -> result.figures().getOrDefault(figure, 0.0))
-        .findFirst()
-        .orElse(0);
+        .findFirst();
   }
 
   private static Optional<IoUtilization> demand(

@@ -199,7 +199,13 @@ final class ReportBuilder {
             .collect(Collectors.joining(", ")),
         result.figures().entrySet().stream()
             .map(one -> figure(one.getKey(), one.getValue()))
-            .collect(Collectors.joining(", ")),
+            .collect(
+                Collectors.joining(
+                    ", ",
+                    "",
+                    result.iopsInterval().isPresent()
+                        ? ""
+                        : "; no conclusion: the spread of the rounds is unknown")),
         result.at());
   }
 

@@ -210,7 +210,7 @@ class ReportSchedulerTest {
             new DiskCounters(100L * poll, 1, 3000L * poll, 0, 0, 0, 0, 1, 3000L * poll));
         harness.poll();
       }
-      measured(harness);
+      measured(harness, 50);
       var now = harness.now;
       List<PollResult> looks =
           List.of(host.successfulPoll(now), HostFixture.host("web1").failedPoll(now, null));
@@ -230,6 +230,12 @@ class ReportSchedulerTest {
           .contains("vg0/old has 1 classic snapshot: random first writes run at 40.6 %")
           .doesNotContain("one of many");
       assertThat(HtmlReportRenderer.render(all)).contains("vg0/thin/data");
+      measured(harness, 700);
+      var again = new OnDemandMonitoring(harness.configuration, harness.database, looks);
+      assertThat(
+              MarkdownReportRenderer.render(
+                  again.report(settings(harness, "all"), Duration.ofDays(1), now)))
+          .contains("1 classic snapshot: the last benchmark supports no conclusion");
       var made =
           harness.monitoring.report(settings(harness, "all"), now.minus(Duration.ofDays(1)), now);
       assertThat(MarkdownReportRenderer.render(made))
@@ -324,10 +330,11 @@ class ReportSchedulerTest {
   }
 
   /// Stores a result as `lumeo tune snapshot-cost` does.
-  private static void measured(MonitoringHarness harness) throws IOException {
+  private static void measured(MonitoringHarness harness, double spread) throws IOException {
     var machine = HostFixture.nothing().host();
     var results = new ArrayList<TuningResult>();
     for (var snapshots = 0; snapshots < 2; snapshots++) {
+      double iops = snapshots == 0 ? 2000 : 812;
       results.add(
           new TuningResult(
               "snapshot-cost",
@@ -336,7 +343,14 @@ class ReportSchedulerTest {
                       "snapshot", "classic",
                       "snapshots", String.valueOf(snapshots),
                       "workload", "write-after-snapshot")),
-              new TreeMap<>(Map.of("write_iops", snapshots == 0 ? 2000.0 : 812.0)),
+              new TreeMap<>(
+                  Map.of(
+                      "write_iops",
+                      iops,
+                      TuningResult.LOW_IOPS,
+                      iops - spread,
+                      TuningResult.HIGH_IOPS,
+                      iops + spread)),
               machine,
               harness.now));
     }

@@ -66,6 +66,16 @@ public final class LvmGuest implements AutoCloseable {
     return boot(directory, UserModeLinuxGuest::boot, commands, diskMib);
   }
 
+  /// Boots a guest with this much memory.
+  static LvmGuest bootWithMemory(Path directory, int memoryMib, long... diskMib)
+      throws IOException {
+    return boot(
+        directory,
+        disks -> UserModeLinuxGuest.boot(disks, memoryMib),
+        UserModeLinuxGuest::commands,
+        diskMib);
+  }
+
   /// A guest with Debian 12's own kernel.
   static LvmGuest bootDebian12(Path directory, long... diskMib) throws IOException {
     return boot(directory, UserModeLinuxGuest::bootDebian12, UserModeLinuxGuest::commands, diskMib);

@@ -23,19 +23,17 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Runs the tuning benchmarks with real LVM and fio in a guest. With `-Drewrite` they run longer
-/// and update `docs/how-to/tuning.md`.
+/// Runs the tuning benchmarks with real LVM and fio in a guest. With `-Drewrite=true` they run
+/// longer, on modeled disks, and update `docs/how-to/tuning.md`.
 @Tag("tuning")
 class TuningIT {
   private static final boolean REWRITE = System.getProperty("rewrite", "").equals("true");
   private static final BenchmarkLimits EFFORT =
       REWRITE
-          ? new BenchmarkLimits(128 << 20, Duration.ofSeconds(3), 15)
+          ? new BenchmarkLimits(256 << 20, Duration.ofSeconds(2), 5)
           : new BenchmarkLimits(8 << 20, Duration.ofSeconds(1), 1);
   private static final List<Long> CHUNKS =
-      REWRITE
-          ? List.of(64L << 10, 128L << 10, 256L << 10, 512L << 10)
-          : List.of(64L << 10, 512L << 10);
+      REWRITE ? List.of(64L << 10, 256L << 10, 1L << 20) : List.of(64L << 10, 512L << 10);
 
   @TempDir Path directory;
 
@@ -43,15 +41,14 @@ class TuningIT {
   void chunkSizesAreCompared() throws IOException, StorageSystemException {
     var chunks =
         study(
-            (tuner, _) ->
-                tuner.chunkSize(new BenchmarkScratchLocation.ExistingGroup("vg"), CHUNKS, EFFORT),
+            (tuner, rig) -> tuner.chunkSize(oneDisk(rig), CHUNKS, EFFORT),
             "chunk-size",
             TuningTables::chunks);
-    assertThat(chunks.recommendations()).hasSize(3);
+    assertThat(chunks.recommendations().size() + chunks.inconclusive().size()).isEqualTo(3);
     assertThat(spaceRatio(chunks, "64k"))
         .as("a chunk is taken for each 4 KiB")
         .isBetween(2.0, 16.0)
-        .isLessThan(spaceRatio(chunks, "512k"));
+        .isLessThan(spaceRatio(chunks, REWRITE ? "1m" : "512k"));
   }
 
   @Test
@@ -59,11 +56,10 @@ class TuningIT {
   void theCostOfSnapshotsIsMeasured() throws IOException, StorageSystemException {
     var snapshots =
         study(
-            (tuner, _) ->
-                tuner.snapshotCost(new BenchmarkScratchLocation.ExistingGroup("vg"), EFFORT),
+            (tuner, rig) -> tuner.snapshotCost(oneDisk(rig), EFFORT),
             "snapshot-cost",
             TuningTables::snapshots);
-    assertThat(snapshots.recommendations()).hasSize(2);
+    assertThat(snapshots.recommendations().size() + snapshots.inconclusive().size()).isEqualTo(2);
     assertThat(snapshots.results()).hasSize(14);
   }
 
@@ -73,14 +69,27 @@ class TuningIT {
     Measurement onOwnDevices =
         (tuner, rig) -> {
           rig.loadRaid();
-          return tuner.layout(
-              new BenchmarkScratchLocation.EmptyDevices(
-                  List.of(rig.disk(1), rig.disk(2)), Optional.of(rig.disk(3))),
-              EFFORT);
+          return tuner.layout(threeDisks(rig), EFFORT);
         };
     assertThat(study(onOwnDevices, "layout", TuningTables::layouts).results())
         .extracting(result -> result.parameters().get("layout"))
         .containsOnly("linear", "striped", "mirrored", "thin", "thin-fast-metadata");
+  }
+
+  private static BenchmarkScratchLocation oneDisk(UserModeLinuxGuest rig) {
+    return REWRITE
+        ? new BenchmarkScratchLocation.EmptyDevices(
+            List.of(rig.addModeledDisk("hdd", 2)), Optional.empty())
+        : new BenchmarkScratchLocation.ExistingGroup("vg");
+  }
+
+  private static BenchmarkScratchLocation threeDisks(UserModeLinuxGuest rig) {
+    return REWRITE
+        ? new BenchmarkScratchLocation.EmptyDevices(
+            List.of(rig.addModeledDisk("hdd", 1), rig.addModeledDisk("hdd", 1)),
+            Optional.of(rig.addModeledDisk("ssd", 1)))
+        : new BenchmarkScratchLocation.EmptyDevices(
+            List.of(rig.disk(1), rig.disk(2)), Optional.of(rig.disk(3)));
   }
 
   private interface Measurement {
@@ -92,8 +101,7 @@ class TuningIT {
   private TuningReport study(
       Measurement measurement, String name, Function<TuningReport, String> table)
       throws IOException, StorageSystemException {
-    int scale = REWRITE ? 2 : 1;
-    try (var guest = LvmGuest.boot(directory, 500 * scale, 200 * scale, 200 * scale, 200 * scale);
+    try (var guest = LvmGuest.bootWithMemory(directory, REWRITE ? 3840 : 768, 500, 200, 200, 200);
         var database = StateDatabase.open(directory.resolve("state.db"))) {
       guest.shell("lvcreate -q -y -L 16M -n precious vg; sha256sum /dev/vg/precious >/run/sum");
       var baseline = TuningResultStore.open(database);
@@ -111,7 +119,7 @@ class TuningIT {
       assertThat(guest.output("blkid -p %s || echo empty", guest.rig.disk(1))).isEqualTo("empty");
       assertThat(baseline.find(name, "guest")).hasSameSizeAs(study.results());
       if (REWRITE) {
-        TuningTables.write(name, table.apply(study));
+        TuningTables.write(name, table.apply(study), study);
       }
       return study;
     }

@@ -12,16 +12,23 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /// Renders the tables of `docs/how-to/tuning.md`. Values are relative to the first in each column,
-/// because the guest's absolute speed is meaningless.
+/// and followed by their confidence interval.
 final class TuningTables {
   private static final Path PAGE = Path.of("docs/how-to/tuning.md");
 
   private TuningTables() {}
 
-  /// Writes a table between its markers in the page.
-  static void write(String mark, String table) throws IOException {
+  /// Writes a table and the verdicts of its benchmark between their markers in the page.
+  static void write(String mark, String table, TuningReport study) throws IOException {
+    var verdicts = new StringBuilder("\n`lumeo tune %s` concluded:\n\n".formatted(mark));
+    study
+        .recommendations()
+        .forEach(one -> verdicts.append("- for %s: %s\n".formatted(one.use(), one.choice())));
+    study
+        .inconclusive()
+        .forEach(one -> verdicts.append("- for %s: no conclusion\n".formatted(one.use())));
     var file = RepositoryPaths.path(PAGE);
-    Files.writeString(file, between(Files.readString(file), mark, table));
+    Files.writeString(file, between(Files.readString(file), mark, table + verdicts));
   }
 
   private static String between(String page, String mark, String table) {
@@ -38,11 +45,11 @@ final class TuningTables {
     var chunks = study.results().stream().map(r -> r.parameters().get("chunk")).distinct().toList();
     var columns =
         List.of(
-            new Column("first random writes", "first-write-random", "write_iops"),
-            new Column("first sequential writes", "first-write-sequential", "write_iops"),
-            new Column("random reads", "read-random", "read_iops"),
-            new Column("random overwrites", "overwrite-random", "write_iops"),
-            new Column("random writes after a snapshot", "write-after-snapshot", "write_iops"));
+            new Column("first random writes", "first-write-random"),
+            new Column("first sequential writes", "first-write-sequential"),
+            new Column("random reads", "read-random"),
+            new Column("random overwrites", "overwrite-random"),
+            new Column("random writes after a snapshot", "write-after-snapshot"));
     return head("chunks", columns, "taken of the pool per byte of scattered 4 KiB writes")
         + chunks.stream()
             .sorted((a, b) -> Long.compare(kib(a), kib(b)))
@@ -66,8 +73,8 @@ final class TuningTables {
   static String snapshots(TuningReport study) {
     var columns =
         List.of(
-            new Column("random writes to new places", "write-after-snapshot", "write_iops"),
-            new Column("the same places again", "write-again", "write_iops"));
+            new Column("random writes to new places", "write-after-snapshot"),
+            new Column("the same places again", "write-again"));
     var table = new StringBuilder(head("snapshots", columns));
     for (var kind : List.of("classic", "thin")) {
       for (var count : List.of("0", "1", "2")) {
@@ -88,10 +95,10 @@ final class TuningTables {
   static String layouts(TuningReport study) {
     var columns =
         List.of(
-            new Column("sequential writes", "write-sequential", "write_iops"),
-            new Column("sequential reads", "read-sequential", "read_iops"),
-            new Column("random writes", "overwrite-random", "write_iops"),
-            new Column("random reads", "read-random", "read_iops"));
+            new Column("sequential writes", "write-sequential"),
+            new Column("sequential reads", "read-sequential"),
+            new Column("random writes", "overwrite-random"),
+            new Column("random reads", "read-random"));
     var table = new StringBuilder(head("layout", columns));
     for (var layout : List.of("linear", "striped", "mirrored", "thin", "thin-fast-metadata")) {
       table
@@ -101,7 +108,7 @@ final class TuningTables {
     return table.toString();
   }
 
-  private record Column(String title, String workload, String figure) {}
+  private record Column(String title, String workload) {}
 
   private static Predicate<TuningResult> is(String parameter, String value) {
     return result -> value.equals(result.parameters().get(parameter));
@@ -122,21 +129,25 @@ final class TuningTables {
     return columns.stream()
         .map(column -> {
           var workload = is("workload", column.workload());
+          var result = find(study, which.and(workload));
+          var interval = result.iopsInterval().orElseThrow();
+          double reference = find(study, first.and(workload)).iops();
           return String.format(
               Locale.ROOT,
-              "%.2f×",
-              figure(study, which.and(workload), column.figure())
-                  / figure(study, first.and(workload), column.figure()));
+              "%.2f× (%.2f–%.2f)",
+              result.iops() / reference,
+              interval.low() / reference,
+              interval.high() / reference);
         })
         .collect(Collectors.joining(" | ", "| " + name + " | ", " |"));
   }
 
   private static double figure(TuningReport study, Predicate<TuningResult> which, String figure) {
-    return study.results().stream()
-        .filter(which)
-        .mapToDouble(result -> result.figures().getOrDefault(figure, 0.0))
-        .findFirst()
-        .orElseThrow(() -> new AssertionError("nothing measured " + figure));
+    return find(study, which).figures().getOrDefault(figure, 0.0);
+  }
+
+  private static TuningResult find(TuningReport study, Predicate<TuningResult> which) {
+    return study.results().stream().filter(which).findFirst().orElseThrow();
   }
 
   private static String number(double value) {

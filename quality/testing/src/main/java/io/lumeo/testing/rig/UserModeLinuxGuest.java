@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.RepositoryPaths;
 import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -330,6 +331,29 @@ public final class UserModeLinuxGuest implements AutoCloseable {
   public void loadRbd() {
     shell(loads(kernelDirectory, RBD_MODULES.stream().map(name -> "kernel/" + name)))
         .expectSuccess();
+  }
+
+  /// Creates a disk with `quality/rig/modeled-disk` in the guest's memory, and returns its device,
+  /// which LVM may use. Unlike the disks of [#disk], which share one thread of the host, such disks
+  /// work in parallel.
+  ///
+  /// @param profile `cloud`, `hdd` or `ssd`
+  public String addModeledDisk(String profile, int gib) {
+    var modules = Stream.of("kernel/fs/fuse/fuse", "kernel/drivers/block/loop");
+    var script = RepositoryPaths.path(Path.of("quality/rig/modeled-disk"));
+    return shell(
+            """
+            if [ ! -e /dev/fuse ]; then
+              %s
+              sed -i 's,filter=.,&"a|/dev/loop|"\\, ,' /run/lvm-system/lvm.conf
+            fi
+            TMPDIR=/run %s up "$(mktemp -d -p /run)" %s none %d
+            """
+                .formatted(
+                    loads(kernelDirectory, modules), quoted(script.toString()), profile, gib))
+        .expectSuccess()
+        .stdout()
+        .strip();
   }
 
   /// Loads the loop device driver.
