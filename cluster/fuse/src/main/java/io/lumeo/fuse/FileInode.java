@@ -6,9 +6,12 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.cluster.protocol.files.S3ObjectMetadata;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.InstantSource;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -56,7 +59,7 @@ final class FileInode extends Inode {
       return;
     }
     requireLinked();
-    var old = stored();
+    var old = reloadStored();
     var changed = change.apply(InodeAttributes.of(old));
     if (!changed.equals(InodeAttributes.of(old))) {
       stored = files.copy(old.id(), path, changed.mergeInto(old.metadata()), unchanged(old));
@@ -73,7 +76,7 @@ final class FileInode extends Inode {
     if (unlinked || pendingWrite != null) {
       return !unlinked;
     }
-    var now = files.head(path).filter(file -> !file.deleteMarker()).orElse(null);
+    var now = head().orElse(null);
     if (now == null || stored == null || !now.etag().equals(stored.etag())) {
       unlinked = true;
       return false;
@@ -117,7 +120,7 @@ final class FileInode extends Inode {
     var pending = pendingWrite;
     if (pending != null && pending.writer.equals(writer)) {
       try {
-        stored = pending.commit(path);
+        stored = pending.commit(path, inheritedMetadata());
         pendingWrite = null;
       } catch (IOException e) {
         throw failWrite(writer, FuseException.of(e));
@@ -216,6 +219,24 @@ final class FileInode extends Inode {
       pendingWrite = null;
     }
     return error;
+  }
+
+  /// Returns the metadata for the next version. It is read only now, because S3 clients change tags
+  /// while a file is open.
+  private Map<String, String> inheritedMetadata() throws IOException {
+    return stored == null
+        ? Map.of()
+        : S3ObjectMetadata.keptOnEdit(head().orElse(stored).metadata());
+  }
+
+  /// Returns the stored version with its current metadata.
+  private FileVersion reloadStored() throws IOException {
+    var known = stored();
+    return head().filter(now -> now.etag().equals(known.etag())).orElse(known);
+  }
+
+  private Optional<FileVersion> head() throws IOException {
+    return files.head(path).filter(file -> !file.deleteMarker());
   }
 
   private FileVersion stored() throws FuseException {

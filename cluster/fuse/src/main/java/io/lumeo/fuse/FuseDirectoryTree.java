@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// Presents the cluster's flat paths as a directory tree, with lookup, create, delete and rename.
@@ -112,26 +113,36 @@ final class FuseDirectoryTree {
 
   void deleteDirectory(long parent, String name) throws IOException {
     var path = path(parent, name) + "/";
-    if (!beingWritten(path).isEmpty()
-        || firstIn(path, 2).stream().anyMatch(file -> !file.path().equals(path))) {
-      throw new FuseException(Errno.ENOTEMPTY);
-    }
+    requireEmpty(path);
     ensureMarker(parent);
     files.delete(path, FilePrecondition.NONE);
     nodes.unlink(path);
   }
 
-  /// Renaming a directory fails with `EXDEV`, so `mv` moves its files one by one.
+  /// After `ESTALE` the kernel looks the name up again, so the latest version is moved.
   void rename(long parent, String name, long newParent, String newName, boolean replace)
       throws IOException {
     var from = path(parent, name);
     var to = path(newParent, newName);
-    if (!(nodes.findByPath(from) instanceof FileInode file)) {
-      throw new FuseException(Errno.EXDEV);
-    }
     if (parent != newParent) {
       ensureMarker(parent);
     }
+    if (nodes.findByPath(from) instanceof FileInode file && file.refresh()) {
+      move(file, to, replace);
+    } else if (nodes.findByPath(from + "/") instanceof DirectoryInode) {
+      moveDirectory(from + "/", to + "/");
+    } else {
+      throw new FuseException(Errno.ESTALE);
+    }
+  }
+
+  FuseDirectoryCursor list(long directory) throws FuseException {
+    var prefix = nodes.get(directory).path;
+    return new FuseDirectoryCursor(files, prefix, () -> beingWritten(prefix));
+  }
+
+  private void move(FileInode file, String to, boolean replace) throws IOException {
+    var from = file.path;
     var replaced = nodes.findByPath(to);
     var precondition = replace ? FilePrecondition.NONE : new FilePrecondition.Absent();
     try {
@@ -142,9 +153,54 @@ final class FuseDirectoryTree {
     nodes.onMoved(file, from);
   }
 
-  FuseDirectoryCursor list(long directory) throws FuseException {
-    var prefix = nodes.get(directory).path;
-    return new FuseDirectoryCursor(files, prefix, () -> beingWritten(prefix));
+  /// Moves the files one by one: after a failure, each is under at least one of its names. With
+  /// `EXDEV`, `mv` would copy their bytes and lose their metadata.
+  private void moveDirectory(String from, String to) throws IOException {
+    requireEmpty(to);
+    UnaryOperator<String> renamed = path -> to + path.substring(from.length());
+    forEachFile(from, file -> checkLength(renamed.apply(file.path())));
+    for (var node : nodes.findByPrefix(from)) {
+      if (node instanceof FileInode file && file.refresh()) {
+        move(file, checkLength(renamed.apply(file.path)), false);
+      }
+    }
+    forEachFile(
+        from,
+        file ->
+            move(
+                new FileInode(nodes.nextId(), file.path(), file, files, uploads, clock),
+                renamed.apply(file.path()),
+                file.path().equals(from)));
+    for (var node : nodes.findByPrefix(from)) {
+      if (node instanceof DirectoryInode directory) {
+        var old = directory.path;
+        directory.path = renamed.apply(old);
+        nodes.onMoved(directory, old);
+      }
+    }
+  }
+
+  private interface FileAction {
+    void apply(FileVersion file) throws IOException;
+  }
+
+  private void forEachFile(String prefix, FileAction action) throws IOException {
+    @Nullable FileListingQuery query =
+        FileListingQuery.of(FileListingQuery.Scope.CURRENT, prefix, "");
+    while (query != null) {
+      var page = files.list(query);
+      for (var file : page.files()) {
+        action.apply(file);
+      }
+      query = page.next();
+    }
+  }
+
+  private void requireEmpty(String directory) throws IOException {
+    if (!beingWritten(directory).isEmpty()
+        || firstIn(directory, 2).stream().anyMatch(file -> !file.path().equals(directory))) {
+      throw new FuseException(Errno.ENOTEMPTY);
+    }
   }
 
   private InodeStat register(Inode node) throws FuseException {

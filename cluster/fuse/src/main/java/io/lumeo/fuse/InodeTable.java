@@ -2,6 +2,7 @@ package io.lumeo.fuse;
 
 import io.lumeo.block.linux.Errno;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +41,11 @@ final class InodeTable {
     return byPath.get(path);
   }
 
+  /// Returns a directory, if it is known, and the known inodes below it.
+  synchronized List<Inode> findByPrefix(String prefix) {
+    return byPath.values().stream().filter(node -> node.path.startsWith(prefix)).toList();
+  }
+
   /// Increments the lookup count before the inode is returned to the kernel.
   synchronized void register(Inode node) {
     byId.put(node.id, node);
@@ -61,8 +67,11 @@ final class InodeTable {
     byPath.remove(path);
   }
 
+  /// Ignores an inode that the kernel does not know.
   synchronized void onMoved(Inode node, String from) {
     byPath.remove(from, node);
-    byPath.put(node.path, node);
+    if (byId.containsKey(node.id)) {
+      byPath.put(node.path, node);
+    }
   }
 }

@@ -71,9 +71,10 @@ final class PendingFileWrite {
     sizeBytes = toBytes;
   }
 
-  FileVersion commit(String path) throws IOException {
+  /// @param metadata to store in addition to the [#attributes]
+  FileVersion commit(String path, Map<String, String> metadata) throws IOException {
     try {
-      return padTo(path, sizeBytes).finish(attributes.mergeInto(Map.of()));
+      return padTo(path, sizeBytes).finish(attributes.mergeInto(metadata));
     } catch (ClusterException e) {
       if (e.code() == Code.STALE && createPrecondition instanceof FilePrecondition.Absent) {
         throw new FuseException(Errno.EEXIST, "another client created the file concurrently");

@@ -25,9 +25,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.block.linux.Errno;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -70,6 +74,123 @@ class FuseRequestHandlerTest {
 
     kernel.send(RELEASE, file);
     assertThat(files.all()).isEqualTo(Map.of("f", "text"));
+  }
+
+  /// Another client changes the tags at any time, also while the file is open.
+  @SeededTest
+  void everyEditKeepsHeadersMetadataAndTags(Random random) throws IOException {
+    var kept =
+        new TreeMap<>(Map.of("content-type", "text/csv", "owner", "李", "x-amz-meta-expires", "no"));
+    var ofOneVersion =
+        Map.of(
+            "x-amz-checksum-crc32",
+            "c",
+            "x-amz-mp-parts",
+            "1*3",
+            "x-amz-null",
+            "0",
+            "md5chksum",
+            "m",
+            "x-amz-object-lock-legal-hold",
+            "ON");
+    var name = "f";
+    files.put(name, "old");
+    for (int step = 0; step < 50; step++) {
+      var file = kernel.open(name, O_WRONLY | (random.nextBoolean() ? O_TRUNC : 0));
+      switch (random.nextInt(4)) {
+        case 0 -> kernel.write(file, 0, "more", O_APPEND);
+        case 1 -> kernel.truncate(file, 0);
+        case 2 -> kernel.truncate(file, 1000L * (step + 1));
+        default -> {}
+      }
+      kept.put("x-amz-tag-step", Integer.toString(step));
+      var all = new TreeMap<>(kept);
+      all.putAll(ofOneVersion);
+      files.setMetadata(name, all);
+      long unedited = files.head(name).orElseThrow().id();
+      kernel.send(FLUSH, file);
+      boolean edited = files.head(name).orElseThrow().id() != unedited;
+      if (random.nextBoolean()) {
+        kernel.setModeAndTime(file.node(), 0600, step, 0);
+      }
+      if (random.nextBoolean()) {
+        kernel.call(FuseOpcode.RENAME, ROOT, ROOT, name, "f" + step);
+        name = "f" + step;
+      }
+      kernel.send(RELEASE, file);
+
+      assertThat(metadataWithoutModeAndTime(name)).isEqualTo(edited ? kept : all);
+    }
+  }
+
+  @Test
+  void aRenamedDirectoryKeepsItsFilesMetadataAndWriters() throws IOException {
+    var metadata = Map.of("content-type", "text/csv", "x-amz-tag-t", "1");
+    var names = List.of("", "a", "b", "sub/c", "sub/d");
+    for (var name : names) {
+      files.put("old/" + name, name, metadata, FilePrecondition.NONE);
+    }
+    files.put("older", "stays");
+    files.put("full/file", "stays");
+    long directory = kernel.lookUp("old");
+    long sub = kernel.call(FuseOpcode.LOOKUP, directory, "sub").getLong();
+    var created = kernel.call(FuseOpcode.CREATE, sub, O_WRONLY, 0644, 0L, "open");
+    var open = new FakeKernel.Open(created.getLong(0), created.getLong(128));
+    kernel.write(open, 0, "before");
+
+    fails(Errno.ENOTEMPTY, () -> kernel.call(FuseOpcode.RENAME, ROOT, ROOT, "old", "full"));
+    kernel.call(FuseOpcode.RENAME, ROOT, ROOT, "old", "new");
+    kernel.write(open, 6, ", after");
+    kernel.send(FLUSH, open);
+
+    assertThat(files.all())
+        .containsOnlyKeys(
+            "new/",
+            "new/a",
+            "new/b",
+            "new/sub/c",
+            "new/sub/d",
+            "new/sub/open",
+            "older",
+            "full/file")
+        .containsEntry("new/sub/open", "before, after");
+    assertThat(names)
+        .allSatisfy(
+            name -> assertThat(metadataWithoutModeAndTime("new/" + name)).isEqualTo(metadata));
+    assertThat(kernel.lookUp("new")).isEqualTo(directory);
+    assertThat(kernel.call(FuseOpcode.LOOKUP, sub, "open").getLong()).isEqualTo(open.node());
+  }
+
+  @Test
+  void aReplacedFileIsLookedUpAgainBeforeItIsRenamed() throws IOException {
+    files.put("f", "old");
+    var _ = kernel.lookUp("f");
+    files.put("f", "theirs");
+
+    fails(Errno.ESTALE, () -> kernel.call(FuseOpcode.RENAME, ROOT, ROOT, "f", "g"));
+    var _ = kernel.lookUp("f");
+    kernel.call(FuseOpcode.RENAME, ROOT, ROOT, "f", "g");
+
+    assertThat(files.all()).isEqualTo(Map.of("g", "theirs"));
+  }
+
+  @Test
+  void aDirectoryIsNotMovedIfAPathWouldBeTooLong() throws IOException {
+    files.put("d/a", "");
+    files.put("d/" + "long/".repeat(200), "");
+    var before = files.all();
+    var _ = kernel.lookUp("d");
+
+    fails(
+        Errno.ENAMETOOLONG, () -> kernel.call(FuseOpcode.RENAME, ROOT, ROOT, "d", "e".repeat(50)));
+
+    assertThat(files.all()).isEqualTo(before);
+  }
+
+  private Map<String, String> metadataWithoutModeAndTime(String path) {
+    var metadata = new TreeMap<>(files.head(path).orElseThrow().metadata());
+    metadata.keySet().removeAll(List.of("mode", "mtime"));
+    return metadata;
   }
 
   @Test

@@ -101,6 +101,22 @@ final class InMemoryFileStore {
     return file;
   }
 
+  /// Changes a version in place, as S3's tagging does.
+  synchronized void setMetadata(String path, Map<String, String> metadata) {
+    var old = head(path).orElseThrow();
+    current.put(
+        path,
+        new FileVersion(
+            old.id(),
+            path,
+            old.sizeBytes(),
+            old.modifiedAt(),
+            old.etag(),
+            new TreeMap<>(metadata),
+            false,
+            true));
+  }
+
   synchronized Optional<FileVersion> head(String path) {
     return Optional.ofNullable(current.get(path));
   }

@@ -17,6 +17,8 @@ random.seed(seed)
 s3 = boto3.client("s3", endpoint_url=endpoint, region_name="us-east-1", config=Config(signature_version="s3v4"))
 BUCKET = f"model-{abs(seed)}"
 KEYS = ["a", "db/b", "db/c"]
+HEADERS = ["ContentType", "CacheControl", "ContentDisposition", "ContentLanguage"]
+MOUNT_METADATA = ["mode", "mtime"]
 
 
 @dataclasses.dataclass
@@ -24,6 +26,7 @@ class Version:
     body: bytes | None  # None for a delete marker
     metadata: dict = dataclasses.field(default_factory=dict)
     tags: dict = dataclasses.field(default_factory=dict)
+    headers: dict = dataclasses.field(default_factory=dict)
     id: str = "null"
 
 
@@ -56,6 +59,10 @@ def word():
     return str(random.randrange(10**6))
 
 
+def headers():
+    return {name: "text/x-" + word() for name in HEADERS}
+
+
 def current(key):
     return next((version for version in objects[key][:1] if version.body is not None), None)
 
@@ -72,13 +79,14 @@ def add(key, version, version_id):
 
 
 def put(key):
-    new = Version(word().encode(), {"m": word()}, {"t": word()})
-    add(key, new, call("put_object", Key=key, Body=new.body, Metadata=new.metadata, Tagging="t=" + new.tags["t"]).get("VersionId"))
+    new = Version(word().encode(), {"m": word()}, {"t": word()}, headers())
+    add(key, new, call("put_object", Key=key, Body=new.body, Metadata=new.metadata, Tagging="t=" + new.tags["t"],
+                       ChecksumAlgorithm="CRC32", **new.headers).get("VersionId"))
 
 
 def multipart(key):
-    new = Version(word().encode(), {"m": word()})
-    upload = {"Key": key, "UploadId": call("create_multipart_upload", Key=key, Metadata=new.metadata)["UploadId"]}
+    new = Version(word().encode(), {"m": word()}, headers=headers())
+    upload = {"Key": key, "UploadId": call("create_multipart_upload", Key=key, Metadata=new.metadata, **new.headers)["UploadId"]}
     part = {"PartNumber": 1, "ETag": call("upload_part", **upload, PartNumber=1, Body=new.body)["ETag"]}
     random.choice([put, delete])(key)
     add(key, new, call("complete_multipart_upload", **upload, MultipartUpload={"Parts": [part]}).get("VersionId"))
@@ -129,13 +137,36 @@ def recreate_bucket(_):
     objects.update({key: [] for key in KEYS})
 
 
-def write_file(key):
-    body = word()
-    has_directory = any(current(other) for other in KEYS if other.startswith(key[:-1]))
+def can_mount(key):
     # Commands and mounts ignore a suspension.
-    if has_directory and versioning != "Suspended" and ask(f"write {BUCKET}/{key} {body}"):
-        found = call("head_object", Key=key)
-        add(key, Version(body.encode(), {name: found["Metadata"][name] for name in ["mode", "mtime"]}), found.get("VersionId"))
+    return versioning != "Suspended" and any(current(other) for other in KEYS if other.startswith(key[:-1]))
+
+
+def add_from_mount(key, old, body):
+    """A mount changes nothing but the content and its own metadata."""
+    found = call("head_object", Key=key)
+    metadata = old.metadata | {name: found["Metadata"][name] for name in MOUNT_METADATA}
+    add(key, dataclasses.replace(old, body=body, metadata=metadata), found.get("VersionId"))
+
+
+def write_file(key):
+    old, text = current(key) or Version(b"", headers={"ContentType": "binary/octet-stream"}), word()
+    edits = {"write": text.encode()}
+    if current(key):
+        edits |= {"append": old.body + text.encode(), "extend": old.body + bytes(1), "touch": old.body}
+    edit = random.choice(sorted(edits))
+    if can_mount(key) and ask(f"{edit} {BUCKET}/{key} {text}"):
+        add_from_mount(key, old, edits[edit])
+
+
+def rename_file(key):
+    source = random.choice([other for other in KEYS if other != key])
+    old = current(source)
+    # A move to another directory would add a directory marker.
+    if old and source[:-1] == key[:-1] and can_mount(key) and ask(f"rename {BUCKET}/{source} {BUCKET}/{key}"):
+        add_from_mount(key, old, old.body)
+        markers = call("list_object_versions", Prefix=source).get("DeleteMarkers", [])
+        add(source, Version(None), next((marker["VersionId"] for marker in markers if marker["IsLatest"]), None))
 
 
 def disturb(_):
@@ -158,12 +189,12 @@ def check(key):
     expect(None if current(key) else "NoSuchKey", error_of("get_object_tagging" if current(key) else "get_object", Key=key))
     for version in objects[key]:
         if version.body is not None:
-            found = call("get_object", Key=key, VersionId=version.id)
+            found = call("get_object", Key=key, VersionId=version.id, ChecksumMode="ENABLED")
             tags = {pair["Key"]: pair["Value"] for pair in call("get_object_tagging", Key=key, VersionId=version.id)["TagSet"]}
-            expect(version, Version(found["Body"].read(), found["Metadata"], tags, version.id))
+            expect(version, Version(found["Body"].read(), found["Metadata"], tags, {name: found[name] for name in HEADERS if name in found}, version.id))
 
 
-ACTIONS = [put] * 3 + [delete] * 3 + [delete_version, set_versioning, disturb, write_file] * 2 + [multipart, copy, tag, recreate_bucket]
+ACTIONS = [put] * 3 + [delete] * 3 + [write_file] * 4 + [delete_version, set_versioning, disturb, rename_file] * 2 + [multipart, copy, tag, recreate_bucket]
 call("create_bucket")
 for step in range(steps):
     action, target = random.choice(ACTIONS), random.choice(KEYS)

@@ -11,7 +11,6 @@ public final class Errno {
   public static final int EACCES = 13;
   public static final int EBUSY = 16;
   public static final int EEXIST = 17;
-  public static final int EXDEV = 18;
   public static final int ENODEV = 19;
   public static final int EISDIR = 21;
   public static final int EINVAL = 22;

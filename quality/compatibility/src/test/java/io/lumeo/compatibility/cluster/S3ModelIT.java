@@ -27,9 +27,16 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("files")
 @Tag("fuse")
 class S3ModelIT {
-  private static final int STEPS = 200;
-  private static final ExternalTool WRITE =
-      ExternalTool.of(List.of("sh", "-c", "printf %s \"$1\" | dd of=\"$0\" conv=fsync"));
+  private static final int STEPS = 150;
+
+  /// Scripts for operations in a mount, with a path in `$0` and a word or a second path in `$1`.
+  private static final Map<String, String> FILE_OPERATIONS =
+      Map.of(
+          "write", "printf %s \"$1\" | dd of=\"$0\" conv=fsync",
+          "append", "printf %s \"$1\" | dd of=\"$0\" oflag=append conv=notrunc,fsync",
+          "extend", "dd if=/dev/null of=\"$0\" bs=1 seek=$(($(wc -c <\"$0\") + 1)) conv=fsync",
+          "touch", "touch \"$0\"",
+          "rename", "mv \"$0\" \"$1\"");
 
   @TempDir(factory = TmpfsTempDirFactory.class)
   Path directory;
@@ -52,11 +59,15 @@ class S3ModelIT {
             var words = line.split(" ", -1);
             switch (words[0]) {
               // The kernel may still cache a name that S3 has changed.
-              case "write" ->
-                  await()
-                      .atMost(TestTimeouts.HANG)
-                      .untilAsserted(
-                          () -> WRITE.run(root.resolve(words[1]), words[2]).expectSuccess());
+              case String verb when FILE_OPERATIONS.containsKey(verb) -> {
+                var script = "cd '%s' && %s".formatted(root, FILE_OPERATIONS.get(verb));
+                await()
+                    .atMost(TestTimeouts.HANG)
+                    .untilAsserted(() ->
+                        ExternalTool.named("sh")
+                            .run("-c", script, words[1], words[2])
+                            .expectSuccess());
+              }
               case "restart" -> {
                 cluster.nodes().stop("master-1");
                 cluster.nodes().start("master-1");

@@ -30,6 +30,9 @@ public final class S3ObjectMetadata {
   /// The part sizes of a multipart object, run-length encoded: `3*5242880,1*1024`.
   public static final String PART_SIZES = "x-amz-mp-parts";
 
+  /// Where rclone and s3cmd store the MD5 with which they verify a download.
+  private static final Set<String> CLIENT_CHECKSUM_KEYS = Set.of("md5chksum", "s3cmd-attrs");
+
   private S3ObjectMetadata() {}
 
   /// Returns the [#PART_SIZES] in bytes; empty if they are absent or invalid, as clients other than
@@ -91,6 +94,18 @@ public final class S3ObjectMetadata {
     var changed = new TreeMap<>(metadata);
     changed.keySet().removeAll(LOCK_KEYS);
     return changed;
+  }
+
+  /// Returns the entries that a file keeps when its content is edited: standard headers, user
+  /// metadata and tags. The others, such as checksums, part sizes and the lock, apply to one
+  /// version or its bytes.
+  public static SortedMap<String, String> keptOnEdit(Map<String, String> metadata) {
+    var kept = new TreeMap<>(metadata);
+    kept.keySet()
+        .removeIf(key ->
+            key.startsWith("x-amz-") && !key.startsWith(TAG) && !key.startsWith("x-amz-meta-"));
+    kept.keySet().removeAll(CLIENT_CHECKSUM_KEYS);
+    return kept;
   }
 
   public static SortedMap<String, String> tags(Map<String, String> metadata) {
