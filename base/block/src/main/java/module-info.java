@@ -17,5 +17,6 @@ module io.lumeo.block {
       io.lumeo.host,
       io.lumeo.http,
       io.lumeo.nbd,
+      io.lumeo.server,
       io.lumeo.thin;
 }

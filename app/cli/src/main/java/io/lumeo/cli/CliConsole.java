@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.io.PrintWriter;
-import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -57,10 +57,10 @@ public record CliConsole(
   /// The console of the process.
   public static CliConsole system() {
     return new CliConsole(
-        new BufferedReader(new InputStreamReader(System.in, Charset.defaultCharset())),
-        new PrintWriter(System.out, false, System.out.charset()),
+        new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)),
+        new PrintWriter(System.out, false, StandardCharsets.UTF_8),
         new FileOutputStream(FileDescriptor.out),
-        new PrintWriter(System.err, true, System.err.charset()),
+        new PrintWriter(System.err, true, StandardCharsets.UTF_8),
         CliConsole::isTerminal,
         System.getProperty("lumeo.command", "lumeo"));
   }

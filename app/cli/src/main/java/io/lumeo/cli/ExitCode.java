@@ -1,6 +1,7 @@
 package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.common.text.UndecodableTextException;
 import io.lumeo.service.HostResults;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
@@ -84,6 +85,7 @@ public enum ExitCode {
     return switch (failure) {
       case StorageException known -> of(known);
       case StorageSystemException known -> of(known);
+      case UndecodableTextException _ -> USAGE;
       case NoSuchFileException _ -> NOT_FOUND;
       case FileAlreadyExistsException _ -> EXISTS;
       case AccessDeniedException _ -> DENIED;

@@ -3,6 +3,7 @@ package io.lumeo.cli;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.common.text.SpellingSuggester;
+import io.lumeo.common.text.UndecodableTextException;
 import io.lumeo.common.text.UrlCredentialMasker;
 import io.lumeo.service.ConfirmationDeclinedException;
 import io.lumeo.service.SizeChange;
@@ -139,6 +140,7 @@ public final class LumeoCommand {
         .registerConverter(ByteSize.class, new ByteSize.Converter())
         .registerConverter(SizeChange.class, new SizeChangeConverter())
         .setCaseInsensitiveEnumValuesAllowed(true)
+        .setExpandAtFiles(false) // `@name` is a name, not a file of unchecked arguments
         .setUsageHelpWidth(USAGE_WIDTH)
         .setParameterExceptionHandler(lumeo.usageErrorHandler())
         .setExecutionExceptionHandler((e, _, _) -> lumeo.fail(e));
@@ -341,6 +343,7 @@ public final class LumeoCommand {
           "interrupted; no data was lost; run the command again to continue";
       case IOException e -> oneLine(e);
       case StorageSystemException e -> oneLine(e);
+      case UndecodableTextException e -> oneLine(e);
       default ->
           "unexpected failure: "
               + failure.getClass().getSimpleName()

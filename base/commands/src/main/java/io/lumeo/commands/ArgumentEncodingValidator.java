@@ -3,8 +3,8 @@ package io.lumeo.commands;
 import java.nio.charset.Charset;
 import java.util.List;
 
-/// Checks that the JVM can encode a program's arguments. In the `C` locale, non-ASCII letters would
-/// silently become question marks and name another file.
+/// Checks that the JVM can encode a program's arguments. Without a UTF-8 locale, non-ASCII letters
+/// would silently become question marks and name another file.
 final class ArgumentEncodingValidator {
   private static final Charset NATIVE =
       Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"));
@@ -19,7 +19,7 @@ final class ArgumentEncodingValidator {
     for (var argument : arguments) {
       if (!charset.newEncoder().canEncode(argument)) {
         throw new HostCommandException.NotStarted(
-            "cannot run %s: argument %s cannot be encoded in %s; start Lumeo with LC_ALL=C.UTF-8"
+            "cannot run %s: argument %s cannot be encoded in %s; install the locale C.UTF-8"
                 .formatted(
                     arguments.getFirst(), ShellQuoter.quoteIfNeeded(argument), charset.name()));
       }

@@ -226,7 +226,7 @@ class LocalCommandRunnerTest {
   void rejectsUnencodableArguments() {
     assertThatThrownBy(() -> ArgumentEncodingValidator.check(List.of("rm", "/data/ä"), US_ASCII))
         .isInstanceOf(HostCommandException.NotStarted.class)
-        .hasMessageContaining("LC_ALL=C.UTF-8");
+        .hasMessageContaining("locale C.UTF-8");
   }
 
   @Test

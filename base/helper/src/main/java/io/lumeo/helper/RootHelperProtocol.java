@@ -6,6 +6,7 @@ import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommand.Streams;
 import io.lumeo.commands.HostCommandException;
+import io.lumeo.common.text.Utf8Text;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -59,7 +60,9 @@ final class RootHelperProtocol {
     for (int i = 0; i < count; i++) {
       var bytes = read(in, left);
       left -= bytes.length;
-      arguments.add(new String(bytes, UTF_8));
+      arguments.add(
+          Utf8Text.decode(bytes)
+              .orElseThrow(() -> new IOException("an argument is not valid UTF-8")));
     }
     var timeout = Duration.ofMillis(in.readLong());
     int outputLimitBytes = in.readInt();

@@ -3,12 +3,12 @@ package io.lumeo.ceph;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.commands.SshCommandRunner;
+import io.lumeo.common.text.ProcessText;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.InvalidArgument;
 import io.lumeo.storage.content.VolumeFileSystemInspector;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -71,9 +71,7 @@ record CephSettings(
     try {
       var ssh =
           SshCommandRunner.forDestination(
-              client,
-              SshCommandRunner.defaultRuntimeDirectory(
-                  name -> Optional.ofNullable(System.getenv(name))));
+              client, SshCommandRunner.defaultRuntimeDirectory(ProcessText::variable));
       return sudo ? ssh.withSudo() : ssh;
     } catch (IllegalArgumentException e) {
       throw new InvalidArgument(String.valueOf(e.getMessage()));

@@ -2,6 +2,7 @@ package io.lumeo.configuration;
 
 import io.lumeo.alerts.channel.Secret;
 import io.lumeo.alerts.channel.SecretSource;
+import io.lumeo.common.text.UndecodableTextException;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -44,12 +45,16 @@ public final class SecretReader {
 
   /// Reads a secret.
   ///
-  /// @throws IOException if it is missing, empty or world-readable; the message never contains the
-  ///   secret
+  /// @throws IOException if it is missing, empty, not UTF-8 or world-readable; the message never
+  ///   contains the secret
   public Secret read(SecretSource source) throws IOException {
-    var secret = find(source);
-    listener.accept(secret);
-    return secret;
+    try {
+      var secret = find(source);
+      listener.accept(secret);
+      return secret;
+    } catch (UndecodableTextException e) {
+      throw new IOException(e.getMessage(), e);
+    }
   }
 
   private Secret find(SecretSource source) throws IOException {

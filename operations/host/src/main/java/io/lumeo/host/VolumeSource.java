@@ -10,6 +10,7 @@ import io.lumeo.block.holder.VolumeHolder;
 import io.lumeo.common.BoundedProbes;
 import io.lumeo.common.UnixSockets;
 import io.lumeo.common.json.Json;
+import io.lumeo.common.text.ProcessText;
 import io.lumeo.filesystem.SysfsBlockDevice;
 import io.lumeo.host.kernel.KernelDevices;
 import io.lumeo.host.kernel.ServerCalls;
@@ -390,7 +391,7 @@ public record VolumeSource(
     rbd.map(it -> it.options().get("keyring"))
         .ifPresent(file -> variables.add("CEPH_KEYRING=" + file));
     if (rbd.isPresent() && trimZeroes) {
-      var inherited = System.getenv().getOrDefault("CEPH_ARGS", "");
+      var inherited = ProcessText.variable("CEPH_ARGS").orElse("");
       variables.add("CEPH_ARGS=" + inherited + " --rbd_skip_partial_discard=false");
     }
     return variables;

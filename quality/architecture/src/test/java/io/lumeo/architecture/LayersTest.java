@@ -326,6 +326,7 @@ class LayersTest {
               entry(
                   "server",
                   Set.of(
+                      "block.linux",
                       "host",
                       "policies",
                       "http",

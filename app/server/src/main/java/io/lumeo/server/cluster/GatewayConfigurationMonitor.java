@@ -8,6 +8,7 @@ import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.common.supervisor.ComponentSupervisor;
 import io.lumeo.common.supervisor.SupervisedComponent;
+import io.lumeo.common.text.ProcessText;
 import io.lumeo.service.config.LastValidConfiguration;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -131,8 +132,7 @@ final class GatewayConfigurationMonitor {
   }
 
   private static Optional<Path> createCacheDirectory() {
-    return LastValidConfiguration.createCacheDirectory(
-        name -> Optional.ofNullable(System.getenv(name)));
+    return LastValidConfiguration.createCacheDirectory(ProcessText::variable);
   }
 
   private NodeConfiguration parse(byte[] text) throws IOException {

@@ -93,11 +93,13 @@ public final class HumanFormat {
     return small == 0 ? first : first + " " + small + " " + smallUnit;
   }
 
-  /// Truncates the text and replaces everything but printable ASCII, so that it is safe for a
-  /// terminal.
+  /// Truncates the text and replaces everything but printable ASCII and the letters and digits of
+  /// other scripts, so that it is safe for a terminal.
   public static String sanitize(String text) {
-    var clean = text.replaceAll("[^\\x20-\\x7e]", "?");
-    return clean.length() <= MAX_TEXT_LENGTH ? clean : clean.substring(0, MAX_TEXT_LENGTH) + "…";
+    var clean = text.replaceAll("[^\\x20-\\x7e\\p{L}\\p{Nd}]", "?");
+    return clean.codePointCount(0, clean.length()) <= MAX_TEXT_LENGTH
+        ? clean
+        : clean.substring(0, clean.offsetByCodePoints(0, MAX_TEXT_LENGTH)) + "…";
   }
 
   /// Makes text safe for a terminal without losing any of it, for what a user must approve.

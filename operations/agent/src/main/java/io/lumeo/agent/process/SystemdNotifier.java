@@ -1,5 +1,6 @@
 package io.lumeo.agent.process;
 
+import io.lumeo.common.text.ProcessText;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -13,8 +14,7 @@ public final class SystemdNotifier {
   private static final System.Logger LOG = System.getLogger(SystemdNotifier.class.getName());
 
   private static final SystemdNotifier OF_PROCESS =
-      new SystemdNotifier(
-          name -> Optional.ofNullable(System.getenv(name)), UnixDatagramSender::new);
+      new SystemdNotifier(ProcessText::variable, UnixDatagramSender::new);
 
   private final Optional<Transport> transport;
   private final Optional<Duration> watchdogTimeout;

@@ -3,6 +3,7 @@ package io.lumeo.service.backup;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.common.text.Utf8Text;
 import io.lumeo.filesystem.ExternalToolRunner;
 import io.lumeo.filesystem.UntrustedFileCopy;
 import io.lumeo.host.TemporaryMount;
@@ -64,6 +65,9 @@ public record FileBrowserService(ServiceContext context, @Nullable Path keyFile)
   }
 
   /// A directory entry.
+  ///
+  /// @param name with `\xff` for each byte that is not UTF-8; such a file is read only as part of
+  ///   its directory
   public record FileEntry(String name, EntryType type, long sizeBytes, Instant modifiedAt) {}
 
   /// A partition of a volume.
@@ -403,7 +407,7 @@ public record FileBrowserService(ServiceContext context, @Nullable Path keyFile)
     var found = Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
     var special = found.isSymbolicLink() ? EntryType.SYMLINK : EntryType.OTHER;
     return new FileEntry(
-        nameOf(file),
+        Utf8Text.display(file.getName(file.getNameCount() - 1)),
         found.isDirectory()
             ? EntryType.DIRECTORY
             : found.isRegularFile() ? EntryType.FILE : special,
@@ -416,13 +420,5 @@ public record FileBrowserService(ServiceContext context, @Nullable Path keyFile)
   private static Path toFileName(String name) {
     var escaped = HexFormat.of().withPrefix("%").formatHex(name.getBytes(StandardCharsets.UTF_8));
     return Path.of(URI.create("file:///" + escaped)).getName(0);
-  }
-
-  /// The inverse of [#toFileName]. The name is put under a file, because `toUri` would follow a
-  /// link.
-  private static String nameOf(Path file) {
-    var path =
-        Path.of("/dev/null").resolve(file.getName(file.getNameCount() - 1)).toUri().getPath();
-    return path.substring(path.lastIndexOf('/') + 1);
   }
 }

@@ -4,6 +4,7 @@ import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
+import io.lumeo.common.text.Utf8Text;
 import io.lumeo.copies.SectorSizes;
 import io.lumeo.copies.objects.ObjectStores;
 import io.lumeo.host.TemporaryMount;
@@ -54,7 +55,9 @@ public record SnapshotDiffService(
   private record FileKey(int partition, Path path, boolean isDirectory) {
     @Override
     public String toString() {
-      return (partition == 0 ? "/" : partition + ":/") + path + (isDirectory ? "/" : "");
+      return (partition == 0 ? "/" : partition + ":/")
+          + Utf8Text.display(path)
+          + (isDirectory ? "/" : "");
     }
   }
 

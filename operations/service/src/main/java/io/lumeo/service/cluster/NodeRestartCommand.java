@@ -6,6 +6,7 @@ import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.common.text.ProcessText;
 import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -48,9 +49,9 @@ public record NodeRestartCommand(List<String> arguments, Duration deadline)
     var line = new ArrayList<>(List.of("setsid", "--wait"));
     line.addAll(restart.arguments());
     var command = HostCommand.of(line).withTimeout(deadline);
-    for (var variable : System.getenv().entrySet()) {
-      if (VARIABLE.matcher(variable.getKey()).matches()) {
-        command = command.with(variable.getKey(), variable.getValue());
+    for (var name : System.getenv().keySet()) {
+      if (VARIABLE.matcher(name).matches()) {
+        command = command.with(name, ProcessText.variable(name).orElseThrow());
       }
     }
     try {

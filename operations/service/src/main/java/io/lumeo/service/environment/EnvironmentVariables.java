@@ -1,5 +1,6 @@
 package io.lumeo.service.environment;
 
+import io.lumeo.common.text.ProcessText;
 import java.util.Optional;
 
 /// The environment variables that a command sees.
@@ -8,8 +9,8 @@ public interface EnvironmentVariables {
   /// The value of a variable; empty if it is unset or empty.
   Optional<String> get(String name);
 
-  /// The variables of this process.
+  /// The variables of this process, as [ProcessText#variable] checks them.
   static EnvironmentVariables real() {
-    return name -> Optional.ofNullable(System.getenv(name)).filter(value -> !value.isEmpty());
+    return name -> ProcessText.variable(name).filter(value -> !value.isEmpty());
   }
 }

@@ -1,19 +1,25 @@
 package io.lumeo.copies.restic;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.lumeo.common.text.UndecodableTextException;
+import io.lumeo.common.text.Utf8Text;
 import io.lumeo.storage.IoExceptionMapper;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Cancelled;
 import io.lumeo.storage.StorageSystemException.CommandFailed;
 import io.lumeo.storage.StorageSystemException.InvalidArgument;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Finds a repository's password as restic does. No message contains the password.
@@ -38,6 +44,31 @@ public final class RepositoryPassword {
     if (file != null) {
       return fromFile(file);
     }
+    try {
+      return fromEnvironment(environment);
+    } catch (UndecodableTextException e) {
+      throw new InvalidArgument(
+          e.getMessage()
+              + "; for a repository of release 0.3.0, see 'Passwords that are not ASCII' in the manual");
+    }
+  }
+
+  /// Returns the passwords that release 0.3.0 may have derived from this one, because it decoded
+  /// variables and arguments in the locale's character set. Empty for ASCII.
+  static List<String> mangledForms(String password) {
+    var bytes = password.getBytes(UTF_8);
+    var ascii = new String(bytes, US_ASCII);
+    return Stream.of(
+            ascii,
+            ascii.replace('\uFFFD', '?'), // as part of a password command
+            new String(bytes, ISO_8859_1),
+            new String(bytes, Charset.forName("GBK")))
+        .filter(form -> !form.equals(password))
+        .toList();
+  }
+
+  private static String fromEnvironment(Function<String, Optional<String>> environment)
+      throws StorageSystemException {
     var namedCommand = environment.apply("RESTIC_PASSWORD_COMMAND");
     var namedFile = environment.apply("RESTIC_PASSWORD_FILE");
     if (namedCommand.isPresent() || namedFile.isPresent()) {
@@ -88,11 +119,8 @@ public final class RepositoryPassword {
   /// Binary content is rejected: decoding would replace its bytes, and restic would derive another
   /// key.
   private static String decode(byte[] content, String source) throws InvalidArgument {
-    var text = new String(content, UTF_8);
-    var password = text.replaceFirst("^\\x{FEFF}", "").strip();
-    if (password.isEmpty()
-        || content.length > MAX_BYTES
-        || !Arrays.equals(text.getBytes(UTF_8), content)) {
+    var password = Utf8Text.decode(content).orElse("").replaceFirst("^\\x{FEFF}", "").strip();
+    if (password.isEmpty() || content.length > MAX_BYTES) {
       throw new InvalidArgument("the %s is empty, too long, or not UTF-8 text".formatted(source));
     }
     return password;

@@ -6,6 +6,7 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.common.text.Utf8Text;
 import io.lumeo.copies.objects.ObjectStore;
 import io.lumeo.copies.objects.ObjectStore.ObjectSummary;
 import io.lumeo.problem.RemedyAction;
@@ -28,11 +29,13 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// An open restic repository. Everything that it reads is authenticated. Safe for concurrent use by
@@ -118,7 +121,7 @@ public final class ResticRepository {
     } else if (list(store, FileKind.KEY).size() > 1) {
       throw concurrentCreation(store);
     }
-    var key = unlock(store, password);
+    var key = unlock(store, password, List.of());
     store.put(
         CONFIG,
         key.encrypt(
@@ -131,7 +134,8 @@ public final class ResticRepository {
     return new ResticRepository(store, key, clock);
   }
 
-  /// Opens a repository. This takes about half a second of CPU time, for scrypt.
+  /// Opens a repository. This takes about half a second of CPU time, for scrypt. If release 0.3.0
+  /// mangled the password, the repository opens with a warning in the log.
   ///
   /// @param store stays open, and is closed by the caller
   /// @throws NotFound if the store has no repository
@@ -149,7 +153,9 @@ public final class ResticRepository {
                       "check the address and that its disk is mounted, or create one with '{command}'"))
           : missingConfig(store);
     }
-    var repository = new ResticRepository(store, unlock(store, password), clock);
+    var repository =
+        new ResticRepository(
+            store, unlock(store, password, RepositoryPassword.mangledForms(password)), clock);
     int version =
         repository.decode(CONFIG, config.get(), json -> ResticJson.number(json, "version"));
     if (version != FORMAT_VERSION) {
@@ -391,27 +397,44 @@ public final class ResticRepository {
   }
 
   /// Tries the oldest key first, so that keys added by an intruder cost no time.
-  private static ResticKey unlock(ObjectStore store, String password)
+  ///
+  /// @param mangledForms tried only if no key accepts the password itself
+  private static ResticKey unlock(ObjectStore store, String password, List<String> mangledForms)
       throws StorageSystemException {
-    int intact = 0;
+    var intact = new HashSet<ResticId>();
     var keys = new ArrayList<>(list(store, FileKind.KEY).entrySet());
     keys.sort(Comparator.comparing(entry -> entry.getValue().modifiedAt()));
-    for (var entry : keys) {
-      try {
-        var file = store.get(entry.getValue().key(), FileKind.KEY.maxBytes).orElse(new byte[0]);
-        var key = KeyFileCodec.open(file, password);
-        if (key.isPresent()) {
-          return key.get();
+    for (var form : Stream.concat(Stream.of(password), mangledForms.stream()).toList()) {
+      for (var entry : keys) {
+        try {
+          var file = store.get(entry.getValue().key(), FileKind.KEY.maxBytes).orElse(new byte[0]);
+          var key = KeyFileCodec.open(file, form);
+          if (key.isPresent()) {
+            if (!form.equals(password) || Utf8Text.hasReplacement(form)) {
+              warnOfMangledPassword(store);
+            }
+            return key.get();
+          }
+          if (ResticId.of(file).equals(entry.getKey())) {
+            intact.add(entry.getKey());
+          }
+        } catch (InvalidJsonException | CommandFailed unusable) {
+          // Another key may fit. If none does, this one is reported below.
         }
-        intact += ResticId.of(file).equals(entry.getKey()) ? 1 : 0;
-      } catch (InvalidJsonException | CommandFailed unusable) {
-        // Another key may fit. If none does, this one is reported below.
       }
     }
-    throw intact > 0 && intact == keys.size()
+    throw !intact.isEmpty() && intact.size() == keys.size()
         ? new Denied("wrong password for the repository %s".formatted(store.name()))
         : new Damaged(
             "cannot open %s: the password is wrong, or its file in keys/ is damaged or missing; restore that file from a copy"
+                .formatted(store.name()));
+  }
+
+  private static void warnOfMangledPassword(ObjectStore store) {
+    System.getLogger(ResticRepository.class.getName())
+        .log(
+            System.Logger.Level.WARNING,
+            "an earlier release mangled the non-ASCII characters in the password of the repository %s, so it may be easy to guess, and restic rejects the original; change it with 'restic key passwd', as in 'Passwords that are not ASCII' in the manual"
                 .formatted(store.name()));
   }
 

@@ -22,6 +22,8 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests the creation of repositories, their keys and their passwords.
 class ResticRepositoryTest {
@@ -50,6 +52,30 @@ class ResticRepositoryTest {
         .hasMessageNotContaining("secrets");
     assertThatThrownBy(() -> create("secret"))
         .isInstanceOf(StorageSystemException.AlreadyExists.class);
+  }
+
+  /// What release 0.3.0 made of `a密` in the C locale, in a password command, in ISO 8859-1 and in
+  /// GBK.
+  @ParameterizedTest
+  @ValueSource(strings = {"a\uFFFD\uFFFD\uFFFD", "a???", "a\u00e5\u00af\u0086", "a\u7035\uFFFD"})
+  void aMangledPasswordOpensWithItsOriginal(String mangled) throws Exception {
+    create(mangled);
+
+    for (var password : List.of("a密", mangled)) {
+      assertThat(ResticRepository.open(store, password, store).snapshots().snapshots()).isEmpty();
+    }
+    assertThatThrownBy(() -> ResticRepository.open(store, "b密", store)).isInstanceOf(Denied.class);
+  }
+
+  @Test
+  void anIntactPasswordHasNoOtherForms() throws Exception {
+    create("a密");
+
+    for (var other : List.of("a码", "a\uFFFD\uFFFD\uFFFD", "a???")) {
+      assertThatThrownBy(() -> ResticRepository.open(store, other, store))
+          .isInstanceOf(Denied.class);
+    }
+    assertThat(RepositoryPassword.mangledForms("only ASCII?")).isEmpty();
   }
 
   @Test
