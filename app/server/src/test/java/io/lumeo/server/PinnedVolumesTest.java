@@ -13,15 +13,19 @@ import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.testing.Slow;
 import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.IOException;
+import java.lang.foreign.MemorySegment;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Pinned volumes by the shared commands, on a real datanode that gets a performance tier.
+/// Pinned and hot volumes, on a real datanode that gets a performance tier.
 @Slow
 class PinnedVolumesTest {
   private static final String CREATE = "volume create %s %s -O replicas=1,pinned";
@@ -49,6 +53,45 @@ class PinnedVolumesTest {
 
       cluster.lumeo("volume delete hot --now --yes");
       await().untilAsserted(() -> cluster.lumeo(CREATE.formatted("next", "256M")));
+    }
+  }
+
+  /// A move between real stores with checksums, a log and a cache.
+  @Test
+  void aVolumeThatIsWrittenOftenIsPromotedWhileItIsWritten(
+      @TempDir(factory = TmpfsTempDirFactory.class) Path directory) throws Exception {
+    try (var cluster = ClusterFixture.start(directory, 1, 1)) {
+      var random = new Random(1);
+      var expected = new byte[64 << 20];
+      random.nextBytes(expected);
+      cluster.lumeo("volume create db 64M -O replicas=1");
+      try (var device = cluster.connect("db")) {
+        for (int offset = 0; offset < expected.length; offset += 1 << 20) {
+          device.writeThrough(offset, MemorySegment.ofArray(expected).asSlice(offset, 1 << 20));
+        }
+      }
+      cluster.awaitUnused("db");
+      addFastDisk(cluster, directory.resolve("fast"), 2 * EXTENT);
+      cluster.awaitHealthy();
+
+      try (var device = cluster.connect("db")) {
+        await()
+            .pollInterval(Duration.ofMillis(1))
+            .until(() -> {
+              for (int i = 0; i < 100; i++) {
+                var page =
+                    MemorySegment.ofArray(expected)
+                        .asSlice(4096L * random.nextInt(expected.length / 4096), 4096);
+                device.writeThrough(page.address(), page.fill((byte) random.nextInt()));
+              }
+              return !cluster.administration().tiers().volumes().isEmpty();
+            });
+        var actual = new byte[expected.length];
+        for (int offset = 0; offset < actual.length; offset += 1 << 20) {
+          device.read(offset, MemorySegment.ofArray(actual).asSlice(offset, 1 << 20));
+        }
+        assertThat(Arrays.mismatch(actual, expected)).isEqualTo(-1);
+      }
     }
   }
 

@@ -1,7 +1,5 @@
 package io.lumeo.simulation;
 
-import static java.util.Objects.requireNonNull;
-
 import io.lumeo.cluster.datanode.MemoryExtentStore;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.DatanodeMetadata;
@@ -190,7 +188,7 @@ final class ClusterInvariantChecker {
       return "%s has pinned %d bytes of a tier of %d"
           .formatted(node.id(), pinnedBytes, tier.capacityBytes());
     }
-    var report = requireNonNull(cluster.datanode(node.id()).status().performance());
+    var report = cluster.datanode(node.id()).status().tier().orElseThrow();
     return PerformanceTierSpace.of(report).shouldDemote(false)
         ? "nothing is demoted from the full performance tier of " + node.id()
         : null;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.status.DatanodeStats;
@@ -63,6 +64,9 @@ class PerformanceTierTest {
         .contains(ProblemCode.DATANODE_DISK_FAILED)
         .doesNotContain(ProblemCode.TIER_THROTTLED);
 
+    var untiered = new ClusterScenario(random, Shape.SMALL.withNodes(1, 4, 1), 2, thin(3));
+    assertThat(simulatedTimeToWrite(it)).isLessThan(simulatedTimeToWrite(untiered).multipliedBy(2));
+
     it.cluster.create("later", 4, thin(3));
     var later = it.cluster.attach("gateway-1", "later");
     it.cluster.write(later, 0, 4 * it.extentBytes, 3);
@@ -105,6 +109,29 @@ class PerformanceTierTest {
     assertThat(it.status().problem(ProblemCode.TIER_THROTTLED).orElseThrow().message())
         .startsWith("datanode-2 throttled writers")
         .contains("performance tier was over 90% full");
+  }
+
+  @SeededTest(seeds = 2)
+  void aVolumeCanBePinnedToATierThatIsFullOfOtherData(Random random) throws ClusterException {
+    var it = new ClusterScenario(random, TIERED, 2 * TIER_EXTENTS, thin(3));
+    it.cluster.run(Duration.ofSeconds(10));
+    it.cluster.create("pinned", 6, new ClusterVolumeChange.Options(3, 2, true, null, true));
+    it.cluster.write(it.cluster.attach("gateway-1", "pinned"), 0, 6 * it.extentBytes, 2);
+    it.cluster.run(Duration.ofSeconds(10));
+
+    var tier = it.cluster.tier("datanode-1").orElseThrow();
+    assertThat(List.of(0, 1, 2, 3, 4, 5))
+        .allMatch(slot -> tier.holds(it.cluster.extent("pinned", slot).pid()));
+    it.assertFilled(it.volume, 1);
+  }
+
+  private static Duration simulatedTimeToWrite(ClusterScenario it) throws ClusterException {
+    var loop = it.cluster.loop("gateway-1");
+    long began = loop.nanos();
+    for (int pass = 0; pass < 50; pass++) {
+      it.fill(pass);
+    }
+    return Duration.ofNanos(loop.nanos() - began);
   }
 
   private static VolumeInfo info(ClusterScenario it) throws ClusterException {

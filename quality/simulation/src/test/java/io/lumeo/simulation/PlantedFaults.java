@@ -241,7 +241,10 @@ final class PlantedFaults {
           fault(
               "tiers",
               "a pinned extent is never promoted to the performance tier",
-              new Edit("datanode/TierMigrator", ".or(() -> placePinned(movable))", "")),
+              new Edit(
+                  "datanode/TierMigrator",
+                  "placePinned(movable).or(() -> placeHottest(movable))",
+                  "placeHottest(movable)")),
           fault(
               "tiers",
               "nothing is demoted from a full performance tier",

@@ -99,12 +99,16 @@ final class AsyncDisk {
     return disk.store().usableCapacityBytes();
   }
 
+  long usedBytes() {
+    return disk.store().usedBytes();
+  }
+
   long freeBytes() {
-    return Math.max(0, capacityBytes() - disk.store().usedBytes());
+    return Math.max(0, capacityBytes() - usedBytes());
   }
 
   DatanodeStatus.DiskStatus status() {
-    long usedBytes = isOnline() ? disk.store().usedBytes() : 0;
+    long usedBytes = isOnline() ? usedBytes() : 0;
     long usableBytes = isOnline() ? usableCapacityBytes() : capacityBytes();
     return new DatanodeStatus.DiskStatus(name(), isPerformance(), usableBytes, usedBytes, failure);
   }

@@ -13,11 +13,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Selects a disk of a datanode for a replica. Space reserved for other replicas counts as
-/// unavailable. Has no side effects.
+/// unavailable.
 final class DiskSelector {
   private final ExtentGeometry geometry;
   private final ReplicaTable table;
   private final ThickSpaceReserver reservations;
+  private boolean promotionPending;
 
   DiskSelector(ExtentGeometry geometry, ReplicaTable table, ThickSpaceReserver reservations) {
     this.reservations = reservations;
@@ -29,11 +30,10 @@ final class DiskSelector {
   /// extent, prefers the performance tier, then the fewest replicas per capacity. Falls back to the
   /// emptiest disk.
   AsyncDisk forNew(ReplicaHeader header) throws ClusterException {
-    boolean spaceInTier = !isThinShareFull();
     return onlineDisks()
         .filter(disk -> availableBytes(disk, header) >= geometry.extentBytes())
         .min(
-            Comparator.comparing((AsyncDisk disk) -> preference(disk, header, spaceInTier))
+            Comparator.comparing((AsyncDisk disk) -> preference(disk, header))
                 .thenComparingDouble(
                     disk -> (table.usage(disk).replicas + 1.0) / disk.capacityBytes()))
         .or(() -> emptiest(_ -> true, header, 0))
@@ -68,7 +68,18 @@ final class DiskSelector {
         .or(() -> emptiest(disk -> !disk.equals(excluded), header, bytes));
   }
 
-  Optional<AsyncDisk> emptiest(Predicate<AsyncDisk> eligible, ReplicaHeader header, long bytes) {
+  /// Selects the target of a move between the tiers. Only a pinned replica may use reserved space,
+  /// because any other can stay where it is.
+  Optional<AsyncDisk> forTiering(Predicate<AsyncDisk> eligible, ReplicaHeader header) {
+    boolean thin = !header.mayTierIntoReservations();
+    return onlineDisks()
+        .filter(eligible)
+        .filter(disk -> usableBytes(disk, thin) >= geometry.extentBytes())
+        .max(Comparator.comparingLong(disk -> usableBytes(disk, thin)));
+  }
+
+  private Optional<AsyncDisk> emptiest(
+      Predicate<AsyncDisk> eligible, ReplicaHeader header, long bytes) {
     return onlineDisks()
         .filter(eligible)
         .filter(disk -> availableBytes(disk, header) >= bytes)
@@ -82,64 +93,71 @@ final class DiskSelector {
     return onlineDisks().filter(AsyncDisk::isPerformance).toList();
   }
 
-  /// The space of one fast disk as of now. An unpinned thick replica counts as thin, at full size.
+  /// The space of one fast disk as of now. Unpinned replicas count by their data, because the
+  /// capacity tier backs the reservations of thick ones.
   PerformanceTierSpace space(AsyncDisk disk) {
     var usage = table.usage(disk);
-    long pinnedBytes = usage.pinnedReplicas * geometry.extentBytes();
+    long pinnedBytes = usage.pinnedBlocks * geometry.blockBytes();
     return PerformanceTierSpace.of(
         new DatanodeStatus.TierUsage(
             disk.usableCapacityBytes(),
-            Math.max(0, reservations.occupiedBytes(disk) - pinnedBytes),
-            usage.pinnedBlocks * geometry.blockBytes(),
-            pinnedBytes));
+            Math.max(0, disk.usedBytes() - pinnedBytes),
+            pinnedBytes,
+            usage.pinnedReplicas * geometry.extentBytes()));
   }
 
-  /// The usage of the performance tier. It is null if no fast disk is online, so the masters treat
-  /// a lost tier like none. Pinned replicas reserve space in it wherever they are.
+  /// The performance tier as the masters must see it. Data that can be demoted is left out, so that
+  /// it prevents neither pinning nor placement. Null if no fast disk is online, so that a lost tier
+  /// is like none.
   DatanodeStatus.@Nullable TierUsage tier() {
     if (fastDisks().isEmpty()) {
       return null;
     }
     long validBytes = 0;
-    long blocks = 0;
+    long thinBlocks = 0;
     long pinnedBlocks = 0;
-    long pinnedReplicas = 0;
+    long demotableBytes = 0;
     for (var disk : onlineDisks().toList()) {
       var usage = table.usage(disk);
-      pinnedReplicas += usage.pinnedReplicas;
       if (disk.isPerformance()) {
         validBytes += disk.capacityBytes();
-        blocks += usage.blocks;
+        thinBlocks += usage.blocks - usage.pinnedBlocks;
         pinnedBlocks += usage.pinnedBlocks;
+      } else {
+        demotableBytes += Math.max(0, usableBytes(disk, true) - geometry.extentBytes());
       }
     }
     return new DatanodeStatus.TierUsage(
         validBytes,
-        (blocks - pinnedBlocks) * geometry.blockBytes(),
+        Math.max(0, thinBlocks * geometry.blockBytes() - demotableBytes),
         pinnedBlocks * geometry.blockBytes(),
-        pinnedReplicas * geometry.extentBytes());
+        onlineDisks().mapToLong(disk -> table.usage(disk).pinnedReplicas).sum()
+            * geometry.extentBytes());
+  }
+
+  /// Makes new unpinned extents bypass the performance tier, because a promotion needs its space.
+  void setPromotionPending(boolean pending) {
+    promotionPending = pending;
   }
 
   /// Lower is better. A new extent bypasses a fast disk that is nearly full.
-  private int preference(AsyncDisk disk, ReplicaHeader header, boolean spaceInTier) {
+  private int preference(AsyncDisk disk, ReplicaHeader header) {
     if (!disk.isPerformance()) {
       return 1;
     }
-    return header.pinned() || (spaceInTier && space(disk).admitsNew(geometry.extentBytes()))
+    return header.pinned() || (!promotionPending && space(disk).admitsNew(geometry.extentBytes()))
         ? 0
         : 2;
   }
 
-  /// Whether another unpinned extent could use space reserved for pinned extents.
-  private boolean isThinShareFull() {
-    var tier = tier();
-    return tier != null
-        && tier.thinUsedBytes() + tier.thickReservedBytes() + geometry.extentBytes()
-            > tier.validBytes();
-  }
-
   private long availableBytes(AsyncDisk disk, ReplicaHeader header) {
     return reservations.availableBytes(disk, header.thin());
+  }
+
+  /// Like [#availableBytes], but only as much as the disk's file system has.
+  private long usableBytes(AsyncDisk disk, boolean thin) {
+    return Math.min(
+        reservations.availableBytes(disk, thin), disk.usableCapacityBytes() - disk.usedBytes());
   }
 
   private Stream<AsyncDisk> onlineDisks() {

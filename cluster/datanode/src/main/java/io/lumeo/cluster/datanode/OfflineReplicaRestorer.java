@@ -45,9 +45,8 @@ public final class OfflineReplicaRestorer {
     this.stores = List.copyOf(stores);
     for (var store : stores) {
       for (var entry : store.headers().entrySet()) {
-        replicas.put(
-            entry.getKey(),
-            new StoredReplica(store, ReplicaHeader.decode(entry.getKey(), entry.getValue())));
+        long pid = entry.getKey();
+        keepNewest(pid, new StoredReplica(store, ReplicaHeader.decode(pid, entry.getValue())));
       }
     }
   }
@@ -98,6 +97,18 @@ public final class OfflineReplicaRestorer {
     store.flush();
     replicas.put(pid, new StoredReplica(store, header));
     return true;
+  }
+
+  /// A datanode that stops during a move leaves two copies, of which its next start keeps one.
+  private void keepNewest(long pid, StoredReplica found) throws IOException {
+    var other = replicas.putIfAbsent(pid, found);
+    if (other != null) {
+      boolean isNewer = ReplicaHeader.OLDER_FIRST.compare(found.header(), other.header()) > 0;
+      replicas.put(pid, isNewer ? found : other);
+      var outdated = (isNewer ? other : found).store();
+      outdated.delete(pid);
+      outdated.flush();
+    }
   }
 
   private @Nullable StoredReplica parent(ReplicaSpec spec) {

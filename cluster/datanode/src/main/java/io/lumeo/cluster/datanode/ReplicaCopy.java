@@ -94,21 +94,14 @@ final class ReplicaCopy {
     return !pending.isEmpty();
   }
 
-  /// Copies the next blocks, and returns their number. They are read concurrently, so that a busy
-  /// hard disk needs one seek for all.
-  CompletableFuture<Integer> copyStep(ReplicaMover.BlockSupplier repair) {
-    var blocks = pending.stream().limit(STEP_BLOCKS).boxed().toList();
-    return FutureCombinators.mapConcurrently(blocks, block -> readBlock(repair, block))
-        .thenCompose(contents ->
-            FutureCombinators.forEachSequentially(
-                IntStream.range(0, blocks.size()).iterator(),
-                index -> writeBlock(blocks.get(index), contents.get(index))))
-        .thenApply(_ -> blocks.size());
+  /// Copies the next blocks of a move between the tiers, and returns their number.
+  CompletableFuture<Integer> copyStep() {
+    return copyStep(ReplicaMover.BlockSupplier.NONE, !unfinished.mayTierIntoReservations());
   }
 
   CompletableFuture<Ack> copyRemaining(ReplicaMover.BlockSupplier repair) {
     return FutureCombinators.repeatWhile(
-        this::hasPendingBlocks, () -> copyStep(repair).thenApply(_ -> Ack.OK));
+        this::hasPendingBlocks, () -> copyStep(repair, unfinished.thin()).thenApply(_ -> Ack.OK));
   }
 
   /// Repeats changes that were just applied to the source. Never fails: the copy is outdated
@@ -128,7 +121,8 @@ final class ReplicaCopy {
         needed.add(change);
       }
     }
-    var claim = reservations.claim(to, unfinished.thin(), reservations.blocks(needed));
+    var claim =
+        reservations.claim(to, !unfinished.mayTierIntoReservations(), reservations.blocks(needed));
     CompletableFuture<Ack> mirrored =
         claim.change(
             source.volume(),
@@ -185,6 +179,17 @@ final class ReplicaCopy {
     pending.clear(first, Math.max(first, (int) end));
   }
 
+  /// The blocks are read concurrently, so that a busy hard disk needs one seek for all.
+  private CompletableFuture<Integer> copyStep(ReplicaMover.BlockSupplier repair, boolean thin) {
+    var blocks = pending.stream().limit(STEP_BLOCKS).boxed().toList();
+    return FutureCombinators.mapConcurrently(blocks, block -> readBlock(repair, block))
+        .thenCompose(contents ->
+            FutureCombinators.forEachSequentially(
+                IntStream.range(0, blocks.size()).iterator(),
+                index -> writeBlock(blocks.get(index), contents.get(index), thin)))
+        .thenApply(_ -> blocks.size());
+  }
+
   private CompletableFuture<byte[]> readBlock(ReplicaMover.BlockSupplier repair, int block) {
     var read =
         source
@@ -202,12 +207,12 @@ final class ReplicaCopy {
         });
   }
 
-  private CompletableFuture<Ack> writeBlock(int block, byte[] bytes) {
+  private CompletableFuture<Ack> writeBlock(int block, byte[] bytes, boolean thin) {
     boolean mayShare = inherited.get(block);
     return reservations
         .changeBlock(
             to,
-            unfinished.thin(),
+            thin,
             pid,
             offset(block),
             store -> {

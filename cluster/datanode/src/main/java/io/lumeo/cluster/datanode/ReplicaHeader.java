@@ -145,6 +145,11 @@ record ReplicaHeader(
     return state != ReplicaState.SYNCING;
   }
 
+  /// Whether a move between the tiers may use space that is reserved for thick extents.
+  boolean mayTierIntoReservations() {
+    return pinned && !thin;
+  }
+
   ReplicaHeader withState(ReplicaState state) {
     return new ReplicaHeader(
         state, generation, commandIndex, round, thin, pinned, provisionIndex, lineage, label);

@@ -29,6 +29,7 @@ final class ReplicaHeat {
 
   private static final double LONG_HALF_LIFE_NANOS = Duration.ofHours(1).toNanos();
   private static final double SHORT_HALF_LIFE_NANOS = Duration.ofMinutes(2).toNanos();
+  private static final long MEMORY_NANOS = Duration.ofDays(4).toNanos();
 
   /// The number of interleaved sequential streams that are recognized.
   private static final int STREAMS = 4;
@@ -44,6 +45,7 @@ final class ReplicaHeat {
   private double shortTerm;
   private long updatedNanos;
   private boolean wasHot;
+  private long hotNanos;
 
   void onRead(long nowNanos, ExtentGeometry geometry, long offset, long lengthBytes) {
     onRequest(nowNanos, geometry, offset, lengthBytes, READ_PASS);
@@ -65,9 +67,9 @@ final class ReplicaHeat {
     return longTerm(nowNanos) >= HOT && shortTerm(nowNanos) >= 1;
   }
 
-  /// Whether it has ever been hot, however long ago.
-  boolean wasHot() {
-    return wasHot;
+  /// Whether it has been hot within the last four days, which span a long weekend.
+  boolean wasHot(long nowNanos) {
+    return wasHot && nowNanos - hotNanos < MEMORY_NANOS;
   }
 
   /// Whether it should take the place of `other`. The factor and the margin are the hysteresis:
@@ -115,7 +117,10 @@ final class ReplicaHeat {
     longTerm = longTerm(nowNanos) + seeks;
     shortTerm = Math.min(shortTerm(nowNanos) + seeks, MAX_SHORT_TERM);
     updatedNanos = nowNanos;
-    wasHot |= longTerm >= HOT;
+    if (longTerm >= HOT) {
+      wasHot = true;
+      hotNanos = nowNanos;
+    }
   }
 
   private double decayed(double heat, long nowNanos, double halfLifeNanos) {

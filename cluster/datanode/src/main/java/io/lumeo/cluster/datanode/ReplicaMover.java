@@ -146,9 +146,7 @@ final class ReplicaMover {
       var copied =
           FutureCombinators.repeatWhile(
               copy::hasPendingBlocks,
-              () ->
-                  pacer.run(() ->
-                      inQueue(replica, copy, useful, () -> copy.copyStep(BlockSupplier.NONE))));
+              () -> pacer.run(() -> inQueue(replica, copy, useful, copy::copyStep)));
       // Writes wait for the flushes of the last step, which these leave little to do.
       var moved =
           copied
@@ -204,7 +202,7 @@ final class ReplicaMover {
   }
 
   private CompletableFuture<ReplicaCopy> beginMove(LocalReplica replica, AsyncDisk to) {
-    var base = table.nearestAncestor(replica, to);
+    var base = table.nearestRelative(replica, to);
     return beginCopy(replica, replica.pid, to, base, replica.header())
         .thenApply(copy -> {
           replica.move = copy;

@@ -8,7 +8,6 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.cluster.protocol.ReplicaLabel;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -157,13 +156,12 @@ final class ReplicaTable {
   }
 
   /// The replica on `disk` that most likely has blocks in common with this one: its parent, or else
-  /// the youngest older one of the same volume and slot.
-  @Nullable LocalReplica nearestAncestor(LocalReplica replica, AsyncDisk disk) {
-    var label = replica.header().label();
+  /// the youngest older one of the same volume and slot, or of the same parent.
+  @Nullable LocalReplica nearestRelative(LocalReplica replica, AsyncDisk disk) {
     var parent = replicas.get(replica.header().lineage().parent());
     var olderVersions =
         replicas.headMap(replica.pid, false).descendingMap().values().stream()
-            .filter(older -> older.isPresent() && isSameSlot(label, older.header().label()));
+            .filter(older -> older.isPresent() && isRelated(replica.header(), older.header()));
     return Stream.concat(Stream.ofNullable(parent), olderVersions)
         .filter(older -> older.isPresent() && older.disk().equals(disk))
         .findFirst()
@@ -293,11 +291,16 @@ final class ReplicaTable {
     }
   }
 
-  private static boolean isSameSlot(@Nullable ReplicaLabel one, @Nullable ReplicaLabel other) {
-    return one != null
-        && other != null
-        && one.volume() == other.volume()
-        && one.slot() == other.slot();
+  /// A sibling may still be written, so a thick one must keep its blocks to itself.
+  private static boolean isRelated(ReplicaHeader younger, ReplicaHeader older) {
+    long parent = younger.lineage().parent();
+    var one = younger.label();
+    var other = older.label();
+    return (parent != 0 && parent == older.lineage().parent() && older.thin())
+        || (one != null
+            && other != null
+            && one.volume() == other.volume()
+            && one.slot() == other.slot());
   }
 
   private void setMinBlocks(LocalReplica replica, int blocks) {

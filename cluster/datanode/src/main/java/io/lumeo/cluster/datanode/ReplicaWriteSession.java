@@ -194,7 +194,7 @@ final class ReplicaWriteSession {
     boolean flush =
         batch.stream().allMatch(ReplicaWriteSession::wantsFlush)
             || disk.activity().wouldDelayOthers(replica.volume(), bytes);
-    boolean throttled = replica.header().thin() && context.throttle().limits(disk);
+    boolean throttled = !replica.header().pinned() && context.throttle().limits(disk);
     long blocks = context.reservations().blocks(batch);
     var claim = context.reservations().claim(disk, replica.header().thin(), blocks);
     return claim

@@ -12,7 +12,8 @@ import java.util.concurrent.CompletableFuture;
 /// Prevents thin replicas from using space that is reserved for thick extents.
 ///
 /// A thick replica reserves space on its own disk. One that the masters have placed here but not
-/// yet created needs a full extent on any disk.
+/// yet created needs a full extent on any disk. An unpinned replica on a fast disk can be demoted,
+/// so whole free extents on other disks may back its reservation instead.
 final class ThickSpaceReserver {
   private static final long UNLIMITED = Long.MAX_VALUE;
 
@@ -34,7 +35,8 @@ final class ThickSpaceReserver {
 
   /// The space available to a replica on a disk where it has no reservation.
   long availableBytes(AsyncDisk disk, boolean thin) {
-    return Math.max(0, spareBytes(disk) - (thin ? incomingBytes(disk) : 0));
+    return Math.max(
+        0, spareBytes(disk) + backedElsewhereBytes(disk) - (thin ? incomingBytes(disk) : 0));
   }
 
   /// Claims space for up to `blocks` new blocks, or as much as is available.
@@ -42,9 +44,8 @@ final class ThickSpaceReserver {
     if (!thin) {
       return new SpaceClaim(disk, 0, UNLIMITED);
     }
-    long incomingBytes = incomingBytes(disk);
-    long availableBlocks = Math.max(0, spareBytes(disk) - incomingBytes) / geometry.blockBytes();
-    return blocks <= availableBlocks || incomingBytes + unfilledBytes(disk) == 0
+    long availableBlocks = availableBytes(disk, true) / geometry.blockBytes();
+    return blocks <= availableBlocks || incomingBytes(disk) + unfilledBytes(disk) == 0
         ? new SpaceClaim(disk, blocks, UNLIMITED)
         : new SpaceClaim(disk, availableBlocks, availableBlocks);
   }
@@ -77,11 +78,6 @@ final class ThickSpaceReserver {
       blocks += ReplicaWriteSession.punches(change) ? Math.min(2, touched) : touched;
     }
     return blocks;
-  }
-
-  /// The space on a disk that is used, or reserved by its thick replicas.
-  long occupiedBytes(AsyncDisk disk) {
-    return disk.capacityBytes() - disk.freeBytes() + unfilledBytes(disk);
   }
 
   /// Disk space claimed for one store call.
@@ -146,6 +142,22 @@ final class ThickSpaceReserver {
 
   /// The space that a disk must keep for future thick extents that do not fit on other disks.
   private long incomingBytes(AsyncDisk disk) {
+    return Math.max(0, -surplusElsewhereBytes(disk));
+  }
+
+  /// The part of a fast disk's reservations that it need not keep itself.
+  private long backedElsewhereBytes(AsyncDisk disk) {
+    if (!disk.isPerformance()) {
+      return 0;
+    }
+    var usage = table.usage(disk);
+    long ofPinnedBytes =
+        usage.pinnedReplicas * geometry.extentBytes() - usage.pinnedBlocks * geometry.blockBytes();
+    return Math.max(0, Math.min(unfilledBytes(disk) - ofPinnedBytes, surplusElsewhereBytes(disk)));
+  }
+
+  /// The whole extents that are spare on the other disks, less those of future thick extents.
+  private long surplusElsewhereBytes(AsyncDisk disk) {
     long extentBytes = geometry.extentBytes();
     long absentBytes = masterReservedBytes;
     long elsewhereBytes = 0;
@@ -157,6 +169,6 @@ final class ThickSpaceReserver {
         elsewhereBytes += Math.max(minBytes, Math.floorDiv(spareBytes, extentBytes) * extentBytes);
       }
     }
-    return Math.max(0, Math.max(0, absentBytes) - elsewhereBytes);
+    return elsewhereBytes - Math.max(0, absentBytes);
   }
 }

@@ -53,11 +53,11 @@ final class TierMigrator {
 
   /// The order in which replicas leave the performance tier.
   private enum DemotionClass {
-    /// Never hot, and most of its blocks are freed.
+    /// Most of its blocks are freed.
     COLD,
-    /// Never hot, and kept for a snapshot: younger replicas share most of its blocks.
+    /// Kept for a snapshot: younger replicas share most of its blocks.
     COLD_AND_SHARED,
-    /// Hot at some time. One night's new data does not displace what is used by day.
+    /// Hot in the last days. One night's new data does not displace what is used by day.
     ONCE_HOT,
     /// Most of its blocks belong to an older replica on its disk, and would exist twice.
     DEPENDENT
@@ -76,10 +76,9 @@ final class TierMigrator {
       return;
     }
     var movable = context.table.present().stream().filter(this::isMovable).toList();
-    relieveCrowdedDisk(movable)
-        .or(() -> placePinned(movable))
-        .or(() -> placeHottest(movable))
-        .ifPresent(this::begin);
+    var forPromotion = placePinned(movable).or(() -> placeHottest(movable));
+    context.placement.setPromotionPending(forPromotion.isPresent());
+    relieveCrowdedDisk(movable).or(() -> forPromotion).ifPresent(this::begin);
   }
 
   /// The bytes copied to the performance tier since the start.
@@ -128,7 +127,12 @@ final class TierMigrator {
         .filter(this::couldBePromoted)
         .flatMap(hot ->
             moveTo(hot, disk -> disk.isPerformance() && admits(disk, bytesNeeded(hot)))
-                .or(() -> demoteFirst(movable, other -> hot.heat.displaces(other.heat, now))));
+                .or(() ->
+                    demoteFirst(
+                        movable,
+                        other ->
+                            hot.heat.displaces(other.heat, now)
+                                && demotionClass(other) != DemotionClass.DEPENDENT)));
   }
 
   /// A promotion duplicates shared blocks, so it must not take a datanode's last free space.
@@ -148,9 +152,7 @@ final class TierMigrator {
   }
 
   private long bytesNeeded(LocalReplica replica) {
-    return replica.header().thin()
-        ? (long) replica.mappedBlocks * geometry.blockBytes()
-        : geometry.extentBytes();
+    return (long) replica.mappedBlocks * geometry.blockBytes();
   }
 
   private Optional<Move> demoteFirst(List<LocalReplica> movable, Predicate<LocalReplica> eligible) {
@@ -167,7 +169,7 @@ final class TierMigrator {
   private DemotionClass demotionClass(LocalReplica replica) {
     if (2 * replica.heldBlocks < replica.mappedBlocks) {
       return DemotionClass.DEPENDENT;
-    } else if (replica.heat.wasHot()) {
+    } else if (replica.heat.wasHot(loop.nanos())) {
       return DemotionClass.ONCE_HOT;
     }
     return 2 * replica.sharedBlocks > replica.heldBlocks
@@ -178,7 +180,7 @@ final class TierMigrator {
   private Optional<Move> moveTo(LocalReplica replica, Predicate<AsyncDisk> eligible) {
     return context
         .placement
-        .emptiest(eligible, replica.header(), geometry.extentBytes())
+        .forTiering(eligible, replica.header())
         .map(to -> new Move(replica, replica.disk(), to));
   }
 
@@ -203,7 +205,9 @@ final class TierMigrator {
         }),
         _ -> {
           moving = false;
-          loop.execute(this::step);
+          if (!failed.contains(move.replica)) { // else the cause may hit the next one too
+            loop.execute(this::step);
+          }
         },
         loop::fatal);
   }

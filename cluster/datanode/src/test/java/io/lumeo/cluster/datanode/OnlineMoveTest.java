@@ -97,7 +97,10 @@ class OnlineMoveTest {
     beginPromotion(rig, node);
     var deleted = node.send(new DatanodeRequest.DeleteReplicas(4, List.of(PID)));
     rig.await(deleted);
-    node.write(first(PID, 5), 7);
+    node.write(
+        new DatanodeRequest.PrepareEntry(
+            PID, 5, 0, 0, 0, false, true, DatanodeRequest.SessionMode.FRESH),
+        7);
     rig.pass(Duration.ofSeconds(2));
 
     assertThat(node.status().disks()).allMatch(disk -> disk.failure() == null);
@@ -116,6 +119,31 @@ class OnlineMoveTest {
 
     assertThat(node.report(PID).performance()).isTrue();
     assertThat(node.blocks(PID)).containsExactly(9, 8, 7);
+  }
+
+  @SeededTest(seeds = 10)
+  void writersDoNotNoticeThatTheTargetFails(Random random) {
+    var rig = new DatanodeFixture(random);
+    var node = childOnSlowDisk(rig);
+    beginPromotion(rig, node);
+    node.store(0).fail();
+    Stream.generate(() -> nextChange(random)).limit(20).forEachOrdered(node::tell);
+
+    assertThat(node.status().disks().getFirst().failure()).isNotNull();
+    assertThat(node.bytes(PID)).isEqualTo(bytes);
+  }
+
+  @SeededTest(seeds = 1)
+  void anOfflineRestoreKeepsTheOriginalOfAnUnfinishedMove(Random random) throws IOException {
+    var rig = new DatanodeFixture(random);
+    var node = childOnSlowDisk(rig);
+    beginPromotion(rig, node);
+    node.kill();
+    var restorer = new OfflineReplicaRestorer(List.of(node.store(1), node.store(0)));
+
+    var older = new OfflineReplicaRestorer.ReplicaSpec(PID, 1, 0, 0, null);
+    assertThat(restorer.restore(older, (_, _) -> {})).isFalse();
+    assertThat(node.store(0).headers()).isEmpty();
   }
 
   private DatanodeFixture.Node childOnSlowDisk(DatanodeFixture rig) {

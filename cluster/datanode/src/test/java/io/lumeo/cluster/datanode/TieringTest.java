@@ -13,7 +13,6 @@ import io.lumeo.cluster.protocol.DatanodeRequest.PrepareEntry;
 import io.lumeo.cluster.protocol.DatanodeRequest.SessionMode;
 import io.lumeo.cluster.protocol.DatanodeRequest.SetProvisioning;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
@@ -132,16 +131,19 @@ class TieringTest {
     volume.scan(EXTENT);
   }
 
-  @Test
-  void clonesOfAHotImageAreNotCopiedToFreeAFewBlocks() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void demotedClonesStillShareTheirImage(boolean deleted) {
     node.write(first(1, 1), IntStream.rangeClosed(1, 16).toArray());
     for (long pid = 2; pid <= 6; pid++) {
-      node.write(child(pid, pid, 1), 99);
+      node.write(child(pid, pid, 1), 90 + (int) pid);
     }
-    node.store(0).fill();
+    node.tell(new DatanodeRequest.DeleteReplicas(7, deleted ? List.of(1L) : List.of()));
+    node.store(0).setCapacity(0);
     rig.pass(MOMENT);
-    assertThat(node.store(1).usedBytes()).isLessThanOrEqualTo(EXTENT + 5 * BLOCK);
-    assertThat(node.blocks(6)).startsWith(99, 2, 3);
+    assertThat(node.store(0).usedBytes()).isZero();
+    assertThat(node.store(1).usedBytes()).isEqualTo(EXTENT + (deleted ? 4 : 5) * BLOCK);
+    assertThat(node.blocks(6)).startsWith(96, 2, 3);
   }
 
   @Test
@@ -163,15 +165,51 @@ class TieringTest {
   }
 
   @Test
-  void unusedThickReservationsAreDemotedForAPinnedReplica() throws IOException {
+  void coldDataIsDemotedForAPinnedReplica() {
     node.store(0).setCapacity(5L * EXTENT / 2);
-    for (long pid = 1; pid <= 2; pid++) {
-      node.write(new PrepareEntry(pid, 1, 0, 0, 0, false, false, SessionMode.FRESH));
-    }
-    node.write(new PrepareEntry(3, 1, 0, 0, 0, false, true, SessionMode.FRESH), 7);
+    volume.fill(0, 2);
+    node.write(new PrepareEntry(99, 99, 0, 0, 0, false, true, SessionMode.FRESH), 7);
     rig.pass(MOMENT);
-    assertThat(node.store(0).headers()).containsOnlyKeys(2L, 3L);
-    assertThat(node.blocks(3)).containsExactly(7);
+    assertThat(node.store(0).holds(99)).isTrue();
+    assertThat(volume.fastSlots()).containsExactly(1);
+  }
+
+  @Test
+  void theMastersSeeOnlyTheDataThatCannotBeDemoted() {
+    volume.fill(0, 6);
+    var all = new DatanodeStatus.TierUsage(8 * EXTENT, 6 * EXTENT, 0, 0);
+    assertThat(node.status().tier()).contains(all);
+    assertThat(node.status().performance())
+        .isEqualTo(new DatanodeStatus.TierUsage(8 * EXTENT, 0, 0, 0));
+
+    node.store(1).fill();
+    assertThat(node.status().performance()).isEqualTo(all);
+  }
+
+  /// Each child of a thick extent reserves a whole extent, which the capacity tier can hold.
+  @Test
+  void aSnapshotOfAThickVolumeMovesNothing() {
+    var full = IntStream.rangeClosed(1, 15).toArray();
+    for (long pid = 1; pid <= 6; pid++) {
+      node.write(new PrepareEntry(pid, 1, 0, 0, 0, pid == 6, false, SessionMode.FRESH), full);
+    }
+    for (long pid = 1; pid <= 5; pid++) {
+      node.write(new PrepareEntry(10 + pid, 2, 0, pid, 1, false, false, SessionMode.FRESH), 99);
+    }
+    node.tell(fill(6, 1, 16, 15, 99, true));
+    rig.pass(MOMENT);
+    assertThat(node.store(1).usedBytes()).isZero();
+  }
+
+  @Test
+  void aStreamOfNewExtentsDoesNotKeepHotDataOut() {
+    volume.fill(0, 12);
+    volume.readRandomly(0, OFTEN);
+    for (int slot = 12; slot < 120 && !volume.isFast(0); slot++) {
+      volume.write(slot, 0, EXTENT);
+      rig.pass(Duration.ofMillis(10));
+    }
+    assertThat(volume.isFast(0)).isTrue();
   }
 
   /// Scattered first writes create many extents in the tier, which then all grow.

@@ -10,7 +10,9 @@ import org.jspecify.annotations.Nullable;
 /// @param incarnation changes with every restart
 /// @param version increases whenever a replica report changes
 /// @param thinUsedBytes the space used by the replicas that the datanode considers thin
-/// @param performance null if no disk of the performance tier is online
+/// @param performance the performance tier as it limits placement and pinning; null if none of its
+///   disks is online. Since protocol 1.4, its thin usage omits what the capacity tier has space
+///   for; [#tier] has all of it
 public record DatanodeStatus(
     String node,
     String address,
@@ -25,12 +27,17 @@ public record DatanodeStatus(
   /// Returns the usage of the performance tier, which is zero if all its disks have failed. Empty
   /// if the datanode has no such disk.
   public Optional<TierUsage> tier() {
-    return Optional.ofNullable(performance)
-        .or(() ->
-            disks.stream()
-                .filter(DiskStatus::performance)
-                .findAny()
-                .map(_ -> new TierUsage(0, 0, 0, 0)));
+    var fast = disks.stream().filter(DiskStatus::performance).toList();
+    if (performance == null) {
+      return fast.isEmpty() ? Optional.empty() : Optional.of(new TierUsage(0, 0, 0, 0));
+    }
+    long usedBytes = fast.stream().mapToLong(DiskStatus::usedBytes).sum();
+    return Optional.of(
+        new TierUsage(
+            performance.validBytes(),
+            Math.max(0, usedBytes - performance.thickUsedBytes()),
+            performance.thickUsedBytes(),
+            performance.thickReservedBytes()));
   }
 
   /// The status of a datanode's disk.
