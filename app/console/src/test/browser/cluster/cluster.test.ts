@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect } from 'vitest';
-import type { Cluster } from '../../../main/web/api/cluster.ts';
+import type { Cluster, TierReport } from '../../../main/web/api/cluster.ts';
 import type { Role, System } from '../../../main/web/api/model.ts';
 import { PASSWORD, api } from '../api.ts';
 import { DESK, NIGHT, PHONE, Visit, test } from '../visit.ts';
@@ -67,6 +67,29 @@ test('datanodes stand in their zones, and what is being healed is listed', async
   const healing = page.getByRole('region', { name: 'Data health' });
   expect(await healing.textContent()).toContain('Degraded987');
   expect(await healing.getByRole('progressbar', { name: 'Extent 7 to datanode-2, 3 KiB to go' }).getAttribute('value')).toBe('1024');
+  await visit.end();
+});
+
+test('a performance tier shows its space, its disks and the share of each volume', async ({ browser }) => {
+  const visit = await Visit.signedIn(browser, 'viewer', DESK);
+  const { page } = visit;
+  const cluster = await api<Cluster>('GET', `/systems/${name}/cluster`);
+  const report = await api<TierReport>('GET', `/systems/${name}/cluster/tiers`);
+  const performanceTier = { validBytes: 8 << 20, thinUsedBytes: 3 << 20, thickUsedBytes: 1 << 20, thickReservedBytes: 2 << 20 };
+  for (const node of [...cluster.nodes, ...report.datanodes].filter((each) => each.name === 'datanode-1')) {
+    Object.assign(node, { performanceTier, throttled: true });
+    node.disks.push({ name: 'ssd', performance: true, capacityBytes: 8 << 20, usedBytes: 4 << 20, failure: null });
+  }
+  report.volumes.push({ uuid: 'u', name: 'db', pinned: false, performanceBytes: 3 << 20, totalBytes: 12 << 20 });
+  await page.route(`**/api/v1/systems/${name}/cluster`, (route) => route.fulfill({ json: cluster }));
+  await page.route(`**/api/v1/systems/${name}/cluster/tiers`, (route) => route.fulfill({ json: report }));
+
+  await visit.go(`/clusters/${name}`);
+  const tier = page.getByRole('region', { name: 'Performance tier' }).first();
+  expect(await tier.getByRole('row', { name: 'datanode-1' }).textContent()).toMatch(/8 MiB.*3 MiB.*1 MiB.*2 MiB/);
+  expect(await tier.getByRole('row', { name: 'db' }).textContent()).toMatch(/3 MiB.*25/);
+  expect(await page.getByRole('listitem', { name: 'datanode-1' }).textContent()).toMatch(/Throttled.*Capacity tier.*ssd.*Performance tier/);
+  expect(await visit.barriers()).toEqual([]);
   await visit.end();
 });
 
