@@ -78,6 +78,20 @@
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
+      <artifactId>agent</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
+      <artifactId>ceph</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
       <artifactId>grpc</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>

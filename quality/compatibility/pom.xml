@@ -28,6 +28,30 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <!-- The agent's state and a manual clock. -->
+      <groupId>io.lumeo</groupId>
+      <artifactId>agent</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <!-- The simulated host. -->
+      <groupId>io.lumeo</groupId>
+      <artifactId>lvm</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <!-- The simulated Ceph. -->
+      <groupId>io.lumeo</groupId>
+      <artifactId>ceph</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>io.lumeo</groupId>
       <artifactId>alerts</artifactId>
       <scope>test</scope>

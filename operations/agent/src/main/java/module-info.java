@@ -29,4 +29,5 @@ module io.lumeo.agent {
   exports io.lumeo.agent.forecast;
   exports io.lumeo.agent.libvirt;
   exports io.lumeo.agent.migration;
+  exports io.lumeo.agent.validation;
 }

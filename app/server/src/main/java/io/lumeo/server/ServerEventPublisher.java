@@ -160,11 +160,6 @@ final class ServerEventPublisher implements MonitoringListener {
   }
 
   @Override
-  public OptionalLong changedBytesPerHour(String system, String uuid) {
-    return watch.changedBytesPerHour(system, uuid);
-  }
-
-  @Override
   public void close() {
     watch.close();
   }

@@ -34,7 +34,7 @@ import java.util.stream.Stream;
 
 /// An in-memory Ceph cluster and its tools, initially with the single pool `rbd`.
 /// [CephDriverContract] verifies it against real Ceph.
-final class InMemoryCeph implements CommandRunner {
+public final class InMemoryCeph implements CommandRunner {
   static final int BLOCK = 4096;
   static final long OBJECT = 4 << 20;
   static final String LONG_AGO = "Thu Jan  1 10:00:00 2015";
@@ -137,6 +137,14 @@ final class InMemoryCeph implements CommandRunner {
   }
 
   final Pool rbd = addPool("rbd");
+
+  /// Overwrites the first block of an image in the pool `rbd`, and forgets the recorded commands.
+  public void overwrite(String image, byte value) {
+    var block = new byte[BLOCK];
+    Arrays.fill(block, value);
+    image("rbd/" + image).blocks.put(0L, block);
+    ran.clear();
+  }
 
   Pool addPool(String name) {
     pools.put(name, new Pool());

@@ -9,9 +9,12 @@ import io.lumeo.commands.HostCommandException;
 import io.lumeo.helper.CommandAllowlist;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -64,6 +67,14 @@ public final class SimulatedHost implements CommandRunner {
     public long place;
 
     public long metadataExtents;
+
+    /// What [#overwrite] has copied into a snapshot's store.
+    long copiedBytes;
+
+    /// The usage of its file system; 0 for a half of 8 KiB.
+    public long usedBytes;
+
+    Instant createdAt = Instant.EPOCH;
 
     /// Of a snapshot's store.
     public long chunkBytes = 4096;
@@ -218,6 +229,9 @@ public final class SimulatedHost implements CommandRunner {
   String version = "2.03.16";
   public boolean monitoring = true;
 
+  /// Dates new volumes.
+  public InstantSource clock = InstantSource.fixed(Instant.ofEpochSecond(1_700_000_000));
+
   /// The output of `dmsetup status`.
   public String statuses = "";
 
@@ -249,6 +263,7 @@ public final class SimulatedHost implements CommandRunner {
     var lv =
         new LogicalVolume(
             "Volume-0000-0000-0000-0000-0000-%06d".formatted(++uuids), name, kind, extents);
+    lv.createdAt = clock.instant();
     volumes.put(lv.uuid, lv);
     return lv;
   }
@@ -298,6 +313,34 @@ public final class SimulatedHost implements CommandRunner {
   /// Lets the data of a pool or snapshot be so full, in percent with two decimals.
   public void fill(String name, String percent) {
     named(name).data = percent;
+  }
+
+  /// Overwrites blocks of a volume. Each classic snapshot copies them, until it has the whole
+  /// working set, and becomes invalid if its store overflows.
+  public void overwrite(String origin, long bytes, long workingSetBytes) {
+    for (var lv : volumes.values()) {
+      if (isClassicOf(lv, named(origin)) && !lv.invalid) {
+        lv.copiedBytes = Math.min(workingSetBytes, lv.copiedBytes + bytes);
+        lv.invalid = storeBytes(lv.copiedBytes) > lv.extents * EXTENT;
+        setUsage(lv, storeBytes(lv.copiedBytes));
+      }
+    }
+  }
+
+  /// The exception table takes 16 bytes for each chunk of 4 KiB, and the header one chunk.
+  private static long storeBytes(long dataBytes) {
+    return dataBytes + dataBytes / 256 + 4096;
+  }
+
+  /// LVM silently reduces a store to what its whole origin needs.
+  private long usableExtents(String origin, long extents) {
+    return Math.min(extents, Math.ceilDiv(storeBytes(named(origin).extents * EXTENT), EXTENT));
+  }
+
+  /// Sets the data usage of a pool or snapshot.
+  public static void setUsage(LogicalVolume lv, long bytes) {
+    lv.data =
+        String.format(Locale.ROOT, "%.2f", Math.min(100, 100.0 * bytes / (lv.extents * EXTENT)));
   }
 
   /// Whether a file is there that a command was to make.
@@ -587,8 +630,10 @@ public final class SimulatedHost implements CommandRunner {
                 .put("maj:min", "254:1")
                 .put("fstype", lv.fileSystem())
                 .put("options", lv.mountedReadOnly ? "ro,relatime" : "rw,relatime")
-                .put("used", 4096)
-                .put("avail", 4096));
+                .put("used", lv.usedBytes == 0 ? 4096 : Math.min(lv.usedBytes, lv.contentBytes))
+                .put(
+                    "avail",
+                    lv.usedBytes == 0 ? 4096 : Math.max(0, lv.contentBytes - lv.usedBytes)));
       }
     }
     return ok(JSON.objectNode().set("filesystems", mounts).toString());
@@ -798,6 +843,18 @@ public final class SimulatedHost implements CommandRunner {
     if (!thin && extents > free()) {
       return noSpace(extents);
     }
+    if (a.contains("-s")) {
+      var origin = named(bare(a.getLast()));
+      if (origin.kind.equals("snapshot")) {
+        return failed("  Snapshots of snapshots are not supported.");
+      }
+      if (find(origin.pool).filter(pool -> thin && isAboveThreshold(pool)).isPresent()) {
+        return failed(
+            "  Cannot create new thin volume, free space in thin pool %s/%s reached threshold."
+                .formatted(GROUP, origin.pool));
+      }
+      extents = usableExtents(origin.name, extents);
+    }
     change(a);
     sequence++;
     LogicalVolume made;
@@ -824,6 +881,10 @@ public final class SimulatedHost implements CommandRunner {
     return ok("");
   }
 
+  private boolean isAboveThreshold(LogicalVolume pool) {
+    return pool.profile.isEmpty() && Double.parseDouble(pool.data) > threshold;
+  }
+
   private CommandResult lvextend(List<String> a) {
     var lv = named(bare(a.getLast()));
     if (a.contains("--poolmetadatasize")) {
@@ -846,7 +907,10 @@ public final class SimulatedHost implements CommandRunner {
     }
     change(a);
     sequence++;
-    lv.extents = extents;
+    lv.extents = lv.kind.equals("snapshot") ? usableExtents(lv.origin, extents) : extents;
+    if (lv.copiedBytes > 0 && !lv.invalid) {
+      setUsage(lv, storeBytes(lv.copiedBytes));
+    }
     return ok("");
   }
 
@@ -1080,7 +1144,7 @@ public final class SimulatedHost implements CommandRunner {
             .put("origin", lv.origin)
             .put("origin_uuid", origin.map(o -> o.uuid).orElse(""))
             .put("origin_size", origin.map(o -> Long.toString(o.extents * EXTENT)).orElse(""))
-            .put("lv_time", "1700000000")
+            .put("lv_time", Long.toString(lv.createdAt.getEpochSecond()))
             .put("lv_tags", String.join(",", lv.tags))
             .put("lv_profile", lv.profile)
             .put("lv_active", lv.active ? "active" : "")

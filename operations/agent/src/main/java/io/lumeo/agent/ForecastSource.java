@@ -18,10 +18,6 @@ public interface ForecastSource {
   /// fill.
   Optional<Duration> timeToFull(String system, String uuid, AutoExtendTargetKind target);
 
-  /// Bytes of a volume first overwritten per hour, as seen in its classic snapshots' stores; empty
-  /// if unknown.
-  OptionalLong changedBytesPerHour(String system, String uuid);
-
   /// A source without forecasts.
   static ForecastSource none() {
     return new ForecastSource() {
@@ -35,11 +31,6 @@ public interface ForecastSource {
       public Optional<Duration> timeToFull(
           String system, String uuid, AutoExtendTargetKind target) {
         return Optional.empty();
-      }
-
-      @Override
-      public OptionalLong changedBytesPerHour(String system, String uuid) {
-        return OptionalLong.empty();
       }
     };
   }

@@ -129,11 +129,6 @@ class AgentTest {
       return Optional.empty();
     }
 
-    @Override
-    public OptionalLong changedBytesPerHour(String system, String uuid) {
-      return OptionalLong.empty();
-    }
-
     boolean hasSeen(String host) {
       return looks.stream()
           .anyMatch(look -> look instanceof PollResult.Success && look.host().name().equals(host));

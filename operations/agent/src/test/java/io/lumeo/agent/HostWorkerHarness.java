@@ -91,10 +91,5 @@ final class HostWorkerHarness {
     public Optional<Duration> timeToFull(String system, String uuid, AutoExtendTargetKind target) {
       return none.timeToFull(system, uuid, target);
     }
-
-    @Override
-    public OptionalLong changedBytesPerHour(String system, String uuid) {
-      return none.changedBytesPerHour(system, uuid);
-    }
   }
 }

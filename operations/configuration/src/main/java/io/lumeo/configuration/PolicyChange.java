@@ -1,6 +1,9 @@
 package io.lumeo.configuration;
 
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.configuration.settings.SnapshotSettings;
 import io.lumeo.configuration.settings.VolumeSelector;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 ///   `backups`, or for all of the policy's if that is empty
 /// @param together whether its snapshots and backups form groups; by default, a new policy's do if
 ///   it names several volumes
+/// @param snapshot values by their keys under `snapshot:`, such as `perOrigin`
 public record PolicyChange(
     List<VolumeSelector> volumes,
     @Nullable String schedule,
@@ -29,7 +33,8 @@ public record PolicyChange(
     List<String> backups,
     List<String> stoppedBackups,
     Map<String, Object> backupRetention,
-    @Nullable Boolean together) {
+    @Nullable Boolean together,
+    Map<String, Object> snapshot) {
   /// A change that leaves the backups as they are.
   public PolicyChange(
       List<VolumeSelector> volumes,
@@ -41,11 +46,24 @@ public record PolicyChange(
       @Nullable Boolean paused) {
     this(
         volumes, schedule, zone, title, keep, retention, paused, List.of(), List.of(), Map.of(),
-        null);
+        null, Map.of());
   }
 
   public static PolicyChange pause(boolean paused) {
     return new PolicyChange(List.of(), null, null, null, null, Map.of(), paused);
+  }
+
+  /// Returns the values of [#snapshot] for those of these settings that are not null.
+  public static Map<String, Object> snapshotKeys(
+      @Nullable Integer perOrigin, SnapshotSettings.@Nullable OriginGrowth onOriginGrowth) {
+    var keys = new LinkedHashMap<String, Object>();
+    if (perOrigin != null) {
+      keys.put("perOrigin", perOrigin);
+    }
+    if (onOriginGrowth != null) {
+      keys.put("onOriginGrowth", JsonRecordMapper.enumName(onOriginGrowth));
+    }
+    return keys;
   }
 
   /// Returns a copy with other volume selectors.
@@ -61,7 +79,8 @@ public record PolicyChange(
         backups,
         stoppedBackups,
         backupRetention,
-        together);
+        together,
+        snapshot);
   }
 
   /// Whether it changes where backups go or how long they stay.

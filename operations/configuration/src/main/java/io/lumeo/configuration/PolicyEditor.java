@@ -127,6 +127,9 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
     if (!retention.isEmpty()) {
       policy.put("retention", retention);
     }
+    if (!requested.snapshot().isEmpty()) {
+      policy.put("snapshot", requested.snapshot());
+    }
     if (requested.changesBackups()) {
       policy.put("backups", backups(requested, List.of()));
     }
@@ -182,6 +185,7 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
     var retention = retention(requested.keep(), requested, policy.retention());
     var keys = settings(requested);
     retention.forEach((key, value) -> keys.put("retention." + key, value));
+    requested.snapshot().forEach((key, value) -> keys.put("snapshot." + key, value));
     if (requested.changesBackups()) {
       keys.put(
           "backups",

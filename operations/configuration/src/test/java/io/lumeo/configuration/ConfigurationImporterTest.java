@@ -77,7 +77,8 @@ class ConfigurationImporterTest {
             List.of("usb", "nas"),
             List.of(),
             Map.of(),
-            null);
+            null,
+            Map.of());
 
     var changed = parse(new PolicyEditor(sources, parse(sources)).change("db", change));
 

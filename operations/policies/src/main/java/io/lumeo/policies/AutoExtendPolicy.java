@@ -173,6 +173,11 @@ public final class AutoExtendPolicy {
       // LVM extends it all the same, exits 0, and the snapshot stays dead.
       return new NoAction("%s has overflowed; extending it would not recover it".formatted(name));
     }
+    if (inputs.target() == AutoExtendTargetKind.SNAPSHOT_STORE
+        && inputs.limitBytes() != null
+        && inputs.sizeBytes() >= inputs.limitBytes()) {
+      return new NoAction("%s can hold all of its origin, so it cannot overflow".formatted(name));
+    }
     if (inputs.health().state() == HealthStatus.State.FAILED
         || inputs.health().state() == HealthStatus.State.READ_ONLY) {
       return new Blocked(

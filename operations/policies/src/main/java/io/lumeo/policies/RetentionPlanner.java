@@ -37,18 +37,21 @@ public final class RetentionPlanner {
       RetentionPolicy policy,
       Instant now,
       Duration clockJump) {
-    return plan(snapshots, policy, now, clockJump, Set.of());
+    return plan(snapshots, policy, now, clockJump, Set.of(), Map.of());
   }
 
   /// Applies the rules, including [the one for deleted volumes][RetentionPolicy#deletedVolumes].
   ///
   /// @param deleted the uuids of the volumes that no longer exist
+  /// @param perOrigin by volume uuid, the most snapshots that the rules may keep; the newest stay.
+  ///   It neither overrides the minimum nor counts snapshots that are held or in use
   public static RetentionPlan plan(
       Collection<RetentionCandidate> snapshots,
       RetentionPolicy policy,
       Instant now,
       Duration clockJump,
-      Set<String> deleted) {
+      Set<String> deleted,
+      Map<String, Integer> perOrigin) {
     var volumes = new TreeMap<String, List<RetentionCandidate>>();
     for (var snapshot : snapshots) {
       volumes.computeIfAbsent(snapshot.volume(), volume -> new ArrayList<>()).add(snapshot);
@@ -56,7 +59,9 @@ public final class RetentionPlanner {
     var verdicts = new ArrayList<Verdict>();
     var warnings = new ArrayList<String>();
     for (var ofVolume : volumes.values()) {
-      new VolumePass(policy, now, clockJump.abs(), ofVolume).evaluate(deleted, verdicts, warnings);
+      var maximum = perOrigin.getOrDefault(ofVolume.getFirst().volume(), Integer.MAX_VALUE);
+      new VolumePass(policy, now, clockJump.abs(), ofVolume)
+          .evaluate(deleted, maximum, verdicts, warnings);
     }
     return new RetentionPlan(verdicts, warnings);
   }
@@ -94,18 +99,19 @@ public final class RetentionPlanner {
   }
 
   /// Returns why no more snapshots of `volume` may be created, or null. Without a limit, failing
-  /// deletions would fill the pool.
+  /// deletions would fill the pool. Invalid snapshots do not count.
   public static @Nullable String reasonToStop(
       Collection<RetentionCandidate> snapshots, RetentionPolicy policy, String volume) {
     var count =
         snapshots.stream()
             .filter(snapshot ->
                 volume.equals(snapshot.volume()) && policy.id().equals(snapshot.owner()))
+            .filter(snapshot -> !snapshot.is(RetentionCandidate.State.INVALID))
             .count();
     return count < policy.limit()
         ? null
         : ("policy %s has %d snapshots of volume %s and its limit is %d; find out why"
-                + " they are not deleted, or raise the limit")
+                + " they are not deleted, or raise retention.limit")
             .formatted(policy.id(), count, volume, policy.limit());
   }
 
@@ -141,16 +147,18 @@ public final class RetentionPlanner {
       this.snapshots = snapshots.stream().sorted(NEWEST_FIRST).toList();
     }
 
-    void evaluate(Set<String> deleted, List<Verdict> verdicts, List<String> warnings) {
+    void evaluate(Set<String> deleted, int maximum, List<Verdict> verdicts, List<String> warnings) {
       for (var snapshot : snapshots) {
         keepUnmanaged(snapshot, warnings);
         keepInUse(snapshot);
       }
+      var inUse = Set.copyOf(reasonsToKeep.keySet());
       chooseCandidates();
       expireOfDeletedVolume(deleted);
       keepLast();
       keepWithin();
       policy.buckets().forEach(this::keepBuckets);
+      dropBeyond(maximum, inUse);
       keepMinimum();
       keepAllAfterClockJump(warnings);
       for (var snapshot : snapshots) {
@@ -308,6 +316,20 @@ public final class RetentionPlanner {
         }
       }
       return ranks;
+    }
+
+    private void dropBeyond(int maximum, Set<String> inUse) {
+      var excess =
+          candidates.stream()
+              .map(Candidate::snapshot)
+              .filter(snapshot -> isKept(snapshot) && !inUse.contains(snapshot.uuid()))
+              .skip(maximum)
+              .toList();
+      for (var snapshot : excess) {
+        reasonsToKeep.remove(snapshot.uuid());
+        reasonsToDelete.remove(snapshot.uuid());
+        drop(snapshot, "snapshot.perOrigin allows only %d classic snapshots".formatted(maximum));
+      }
     }
 
     private void keepMinimum() {

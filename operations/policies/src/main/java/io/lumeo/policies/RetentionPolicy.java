@@ -2,8 +2,10 @@ package io.lumeo.policies;
 
 import io.lumeo.common.text.HumanFormat;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
@@ -39,6 +41,9 @@ public record RetentionPolicy(
 
   /// The upper bound of every count.
   public static final int MAX_KEPT = 100_000;
+
+  /// More than a week of runs at every minute.
+  private static final int MAX_SAMPLED_RUNS = 11_000;
 
   /// Selects the snapshot that represents a period.
   public enum Pick {
@@ -112,6 +117,35 @@ public record RetentionPolicy(
     var sorted = new EnumMap<RetentionCalendarPeriod, Integer>(RetentionCalendarPeriod.class);
     sorted.putAll(buckets);
     return Collections.unmodifiableMap(sorted);
+  }
+
+  /// Returns an upper bound of the snapshots of one volume that the rules keep on a schedule.
+  public int maxKept(JobSchedule timetable) {
+    var recent = Math.max(last, within == null ? 0 : maxRunsWithin(timetable, within));
+    var total = recent + buckets.values().stream().mapToInt(count -> count).sum();
+    var rules = buckets.size() + Math.min(1, recent);
+    // With NEWEST, every rule keeps the latest snapshot.
+    return Math.max(minimum, pick == Pick.NEWEST ? total - rules + 1 : total);
+  }
+
+  /// Counts no further than the limit. A leap year shows every pattern of a schedule.
+  private int maxRunsWithin(JobSchedule timetable, Duration span) {
+    var start = Instant.parse("2024-01-01T00:00:00Z");
+    var end = start.plus(Duration.ofDays(366)).plus(span);
+    var window = new ArrayDeque<Instant>();
+    var most = 0;
+    var at = timetable.next(start);
+    for (var runs = 0;
+        most < limit && at.isBefore(end) && runs < limit + MAX_SAMPLED_RUNS;
+        runs++) {
+      window.addLast(at);
+      while (window.getFirst().plus(span).isBefore(at)) {
+        window.removeFirst();
+      }
+      most = Math.max(most, window.size());
+      at = timetable.next(at);
+    }
+    return most;
   }
 
   /// How many buckets of a kind keep a snapshot; 0 for none.

@@ -18,10 +18,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Admission checks that predict whether creating a snapshot would be refused or go wrong.
 public final class SnapshotAdmissionChecker {
-  /// The default limit of classic snapshots per volume. Each copies overwritten data separately, so
-  /// ten turn one write into eleven.
-  public static final int MAX_CLASSIC_PER_ORIGIN = 2;
-
   private SnapshotAdmissionChecker() {}
 
   /// Checks whether the pool's health and [limits][io.lumeo.storage.PoolTraits.SnapshotLimits]
@@ -170,27 +166,13 @@ public final class SnapshotAdmissionChecker {
     return Objects.requireNonNull(snapshot.createdAt());
   }
 
-  /// Checks whether a volume may have another classic snapshot.
+  /// Checks whether a volume group has space for the store of another classic snapshot.
   ///
-  /// @param existing its number of classic snapshots
-  /// @param limit the maximum number, at least 1
   /// @param storeBytes the size of the new store
   /// @param group the volume group's usage
   /// @param reserve the space to leave free in the volume group
   public static AdmissionDecision checkClassic(
-      String volume,
-      int existing,
-      int limit,
-      long storeBytes,
-      SpaceUsage group,
-      SizeOrPercent reserve) {
-    if (existing >= limit) {
-      return new Refused(
-          ("%s has %d classic snapshots; one more would turn each first write to a block"
-                  + " into %d writes")
-              .formatted(volume, existing, existing + 2),
-          List.of("delete an older snapshot", "use a thin volume", "raise the limit of " + limit));
-    }
+      long storeBytes, SpaceUsage group, SizeOrPercent reserve) {
     var left = group.freeBytes() - storeBytes;
     var kept = reserve.toBytes(group.sizeBytes());
     if (left < kept) {
@@ -201,7 +183,8 @@ public final class SnapshotAdmissionChecker {
                   HumanFormat.approximateBytes(Math.max(0, left)),
                   reserve.format()),
           List.of(
-              "add a device of %s or more".formatted(HumanFormat.approximateBytes(kept - left))));
+              "add a device of %s or more".formatted(HumanFormat.approximateBytes(kept - left)),
+              "lower snapshot.store or retention.minKeep"));
     }
     return new Admitted();
   }

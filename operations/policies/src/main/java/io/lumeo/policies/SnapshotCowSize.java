@@ -1,61 +1,38 @@
 package io.lumeo.policies;
 
-import io.lumeo.common.text.HumanFormat;
-import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/// The store size of a classic snapshot, with its reason.
-///
-/// @param bytes a multiple of the unit, from one unit to the origin's size
-public record SnapshotCowSize(long bytes, String reason) {
-  /// At least 1 % of the origin, to survive a busy minute.
-  private static final int MIN_PERCENT = 1;
+/// Computes the sizes of a classic snapshot's copy-on-write store. All are in bytes.
+public final class SnapshotCowSize {
+  /// The initial size of a store as a percentage of its origin, unless another is specified.
+  public static final int DEFAULT_PERCENT = 20;
 
-  /// Sizes a store from its origin's change rate.
+  /// LVM's default chunk, and the entries of the exception table that fit into one.
+  private static final long CHUNK_BYTES = 4096;
+
+  private static final long EXCEPTIONS_PER_CHUNK = 256;
+
+  private SnapshotCowSize() {}
+
+  /// Returns the size of a new store: a multiple of the unit, from one unit to [#complete].
   ///
-  /// @param originBytes the origin's size, which is the upper bound apart from a table that LVM
-  ///   adds
-  /// @param changedBytesPerHour the bytes first overwritten per hour, or null if not measured yet
-  /// @param lifetime the snapshot's expected lifetime
-  /// @param safetyPercent the safety factor, at least 100
-  /// @param fallback the size to use if the rate is unknown
-  /// @param unitBytes the allocation unit
-  public static SnapshotCowSize of(
-      long originBytes,
-      @Nullable Long changedBytesPerHour,
-      Duration lifetime,
-      int safetyPercent,
-      SizeOrPercent fallback,
-      long unitBytes) {
-    if (changedBytesPerHour == null) {
-      return clamped(
-          fallback.toBytes(originBytes),
-          originBytes,
-          unitBytes,
-          "%s, because the change rate is not known yet".formatted(fallback.format()));
+  /// @param maximum null for none
+  /// @param unitBytes the allocation unit, at least 1
+  public static long initial(
+      long originBytes, SizeOrPercent wanted, @Nullable SizeOrPercent maximum, long unitBytes) {
+    var bytes = ByteMath.roundUp(wanted.toBytes(originBytes), unitBytes);
+    if (maximum != null) {
+      bytes = Math.min(bytes, ByteMath.roundDown(maximum.toBytes(originBytes), unitBytes));
     }
-    var expected = ByteMath.scale(changedBytesPerHour, lifetime.toSeconds(), 3600);
-    return clamped(
-        ByteMath.percent(expected, safetyPercent),
-        originBytes,
-        unitBytes,
-        "%s changed per hour for %s, with a safety factor of %s"
-            .formatted(
-                HumanFormat.approximateBytes(changedBytesPerHour),
-                HumanFormat.duration(lifetime),
-                safetyPercent / 100.0));
+    return Math.clamp(bytes, unitBytes, complete(originBytes, unitBytes));
   }
 
-  private static SnapshotCowSize clamped(
-      long wanted, long originBytes, long unitBytes, String reason) {
-    var maximum = Math.max(unitBytes, ByteMath.roundUp(originBytes, unitBytes));
-    var minimum = Math.max(1, ByteMath.percent(originBytes, MIN_PERCENT));
-    if (wanted >= maximum) {
-      return new SnapshotCowSize(maximum, reason + "; no more than its origin");
-    }
-    return wanted < minimum
-        ? new SnapshotCowSize(
-            ByteMath.roundUp(minimum, unitBytes), reason + "; at least 1 % of its origin")
-        : new SnapshotCowSize(ByteMath.roundUp(wanted, unitBytes), reason);
+  /// Returns the size at which a store cannot overflow: its origin, the exception table and a
+  /// header, as in the kernel's `dm-snap-persistent.c`.
+  ///
+  /// @param unitBytes the allocation unit, at least 1
+  public static long complete(long originBytes, long unitBytes) {
+    var tables = ByteMath.ceilDiv(originBytes, CHUNK_BYTES * EXCEPTIONS_PER_CHUNK) + 1;
+    return ByteMath.roundUp(ByteMath.plus(originBytes, tables * CHUNK_BYTES), unitBytes);
   }
 }

@@ -194,35 +194,16 @@ class SnapshotAdmissionCheckerTest {
   }
 
   @Test
-  void thirdClassicSnapshotIsRejectedForWriteOverhead() {
-    var group = new SpaceUsage(100 * GIB, 50 * GIB);
-    var reserve = new SizeOrPercent.Percent(5);
-    var limit = SnapshotAdmissionChecker.MAX_CLASSIC_PER_ORIGIN;
-    assertThat(SnapshotAdmissionChecker.checkClassic("web", 1, limit, GIB, group, reserve))
-        .isEqualTo(new Admitted());
-    assertThat(SnapshotAdmissionChecker.checkClassic("web", 2, limit, GIB, group, reserve))
-        .isEqualTo(
-            new Refused(
-                "web has 2 classic snapshots; one more would turn each first write to a"
-                    + " block into 4 writes",
-                List.of("delete an older snapshot", "use a thin volume", "raise the limit of 2")));
-  }
-
-  @Test
   void aStoreThatWouldTakeTheReserveIsRefused() {
     assertThat(
             SnapshotAdmissionChecker.checkClassic(
-                "web",
-                0,
-                2,
-                46 * GIB,
-                new SpaceUsage(100 * GIB, 50 * GIB),
-                new SizeOrPercent.Percent(5)))
+                46 * GIB, new SpaceUsage(100 * GIB, 50 * GIB), new SizeOrPercent.Percent(5)))
         .isEqualTo(
             new Refused(
                 "a store of 46 GiB would leave 4 GiB free in the volume group, less than"
                     + " the reserve of 5 %",
-                List.of("add a device of 1 GiB or more")));
+                List.of(
+                    "add a device of 1 GiB or more", "lower snapshot.store or retention.minKeep")));
   }
 
   @Test
@@ -240,34 +221,16 @@ class SnapshotAdmissionCheckerTest {
   }
 
   @Test
-  void sizesStoreFromChangeRate() {
-    var half = new SizeOrPercent.Percent(20);
-    var day = Duration.ofDays(1);
-    assertThat(SnapshotCowSize.of(100 * GIB, GIB, day, 150, half, 4 * MIB))
-        .isEqualTo(
-            new SnapshotCowSize(
-                36 * GIB, "1 GiB changed per hour for 1 d, with a safety factor of 1.5"));
-    assertThat(SnapshotCowSize.of(100 * GIB, null, day, 150, half, 4 * MIB))
-        .isEqualTo(new SnapshotCowSize(20 * GIB, "20 %, because the change rate is not known yet"));
-    assertThat(SnapshotCowSize.of(100 * GIB, 50 * GIB, day, 150, half, 4 * MIB))
-        .isEqualTo(
-            new SnapshotCowSize(
-                100 * GIB,
-                "50 GiB changed per hour for 1 d, with a safety factor of 1.5; no more"
-                    + " than its origin"));
-    assertThat(SnapshotCowSize.of(100 * GIB, 0L, day, 150, half, 4 * MIB))
-        .isEqualTo(
-            new SnapshotCowSize(
-                GIB,
-                "0 B changed per hour for 1 d, with a safety factor of 1.5; at least 1"
-                    + " % of its origin"));
-    assertThat(
-            SnapshotCowSize.of(100 * GIB, 1234 * MIB + 1, day, 150, half, 4 * MIB).bytes()
-                % (4 * MIB))
-        .isZero();
-    assertThat(SnapshotCowSize.of(Long.MAX_VALUE, Long.MAX_VALUE, day, 150, half, 4 * MIB).bytes())
-        .isEqualTo(Long.MAX_VALUE);
-    assertThat(SnapshotCowSize.of(1, 1L, day, 150, half, 4 * MIB).bytes()).isEqualTo(4 * MIB);
+  void storeHasWholeUnitsWithinItsMaximumAndWhatItsOriginCanUse() {
+    var fifth = new SizeOrPercent.Percent(20);
+    assertThat(SnapshotCowSize.initial(100 * GIB, fifth, null, 4 * MIB)).isEqualTo(20 * GIB);
+    assertThat(SnapshotCowSize.initial(GIB, fifth, null, 4 * MIB)).isEqualTo(208 * MIB);
+    assertThat(SnapshotCowSize.initial(GIB, fifth, new SizeOrPercent.Percent(10), 4 * MIB))
+        .isEqualTo(100 * MIB);
+    assertThat(SnapshotCowSize.initial(1, fifth, null, 4 * MIB)).isEqualTo(4 * MIB);
+    // LVM makes 204 MiB of 100%ORIGIN of 200 MiB.
+    assertThat(SnapshotCowSize.initial(200 * MIB, new SizeOrPercent.Bytes(GIB), null, 4 * MIB))
+        .isEqualTo(204 * MIB);
   }
 
   private static AdmissionDecision minimumFree(

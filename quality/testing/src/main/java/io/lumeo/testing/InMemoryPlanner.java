@@ -331,6 +331,14 @@ final class InMemoryPlanner {
     if (size < volume.sizeBytes) {
       throw new Refused("%s is larger already, and is never made smaller".formatted(volume.name));
     }
+    if (size > volume.sizeBytes
+        && volume.active
+        && store.volumes.values().stream()
+            .anyMatch(
+                it -> it.kind == Volume.Kind.CLASSIC_SNAPSHOT && volume.uuid.equals(it.origin))) {
+      throw new Refused(
+          "%s has classic snapshots, and is resized only while inactive".formatted(volume.name));
+    }
     if (volume.kind == Volume.Kind.THICK) {
       checkFreeSpace(volume.group, size - volume.sizeBytes);
     }
@@ -372,7 +380,9 @@ final class InMemoryPlanner {
     if (snapshot.isInvalid()) {
       throw new Refused("%s has overflowed".formatted(snapshot.name));
     }
-    var size = extents(Math.min(change.sizeBytes(), snapshot.sizeBytes));
+    // The exception table takes 16 bytes for each chunk of 4 KiB.
+    var size =
+        extents(Math.min(change.sizeBytes(), snapshot.sizeBytes + snapshot.sizeBytes / 256 + 4096));
     if (size <= snapshot.storeBytes) {
       return Draft.nothing(snapshot.group);
     }

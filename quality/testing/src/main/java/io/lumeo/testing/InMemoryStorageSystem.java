@@ -214,7 +214,7 @@ public final class InMemoryStorageSystem implements StorageSystem {
     }
     for (var snapshot : store.volumes.values()) {
       if (uuid.equals(snapshot.origin)) {
-        snapshot.storeUsed += bytes;
+        snapshot.storeUsed = Math.min(snapshot.sizeBytes, snapshot.storeUsed + bytes);
       }
     }
   }

@@ -91,6 +91,7 @@ record PolicyCommands(CliSession session) {
         && settings.keep() == null
         && settings.together() == null
         && !settings.changesBackups()
+        && settings.snapshot().isEmpty()
         && settings.retention().isEmpty()) {
       throw new StorageException.InvalidArgument(
           "specify a setting to change, such as --daily or --keep 48");

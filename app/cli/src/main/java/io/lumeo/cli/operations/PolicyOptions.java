@@ -2,6 +2,7 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.PolicyChange;
+import io.lumeo.configuration.settings.SnapshotSettings;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -42,6 +43,20 @@ final class PolicyOptions extends ConfigEditOptions {
           "Number of snapshots to keep per volume; older ones go to the trash (default: 24"
               + " hourly, 7 daily or 4 weekly).")
   private @Nullable Integer keep;
+
+  @Option(
+      names = "--per-origin",
+      paramLabel = "N",
+      description =
+          "Maximum number of classic LVM snapshots per volume; each slows writes (initially 7).")
+  private @Nullable Integer perOrigin;
+
+  @Option(
+      names = "--on-origin-growth",
+      paramLabel = "ACTION",
+      description =
+          "Whether to 'delete' or 'keep' classic LVM snapshots that prevent their volume's auto-extension.")
+  private SnapshotSettings.@Nullable OriginGrowth onOriginGrowth;
 
   @Option(
       names = "--expire-deleted",
@@ -138,7 +153,8 @@ final class PolicyOptions extends ConfigEditOptions {
         backups,
         stoppedBackups,
         backupRetention(),
-        together);
+        together,
+        PolicyChange.snapshotKeys(perOrigin, onOriginGrowth));
   }
 
   private Map<String, Object> backupRetention() {

@@ -3,6 +3,7 @@ package io.lumeo.rest.operations;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.PolicyChange;
 import io.lumeo.configuration.settings.RepositorySettings;
+import io.lumeo.configuration.settings.SnapshotSettings;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +23,9 @@ import org.jspecify.annotations.Nullable;
 ///   repositories if that is empty
 /// @param together whether to snapshot and recover the volumes at one point in time; the default if
 ///   several are named
+/// @param perOrigin the maximum number of classic snapshots per volume, 1 to 64
+/// @param onOriginGrowth what happens to classic snapshots that prevent their volume's
+///   auto-extension
 public record PolicyEditRequest(
     @Nullable String id,
     @Nullable String title,
@@ -34,7 +38,9 @@ public record PolicyEditRequest(
     @Nullable Boolean paused,
     List<String> backups,
     PolicyView.@Nullable RetentionView backupRetention,
-    @Nullable Boolean together) {
+    @Nullable Boolean together,
+    @Nullable Integer perOrigin,
+    SnapshotSettings.@Nullable OriginGrowth onOriginGrowth) {
 
   public PolicyEditRequest {
     if (keep != null && retention != null) {
@@ -66,7 +72,8 @@ public record PolicyEditRequest(
         backups,
         List.of(),
         backupCounts,
-        together);
+        together,
+        PolicyChange.snapshotKeys(perOrigin, onOriginGrowth));
   }
 
   private static Map<String, Object> counts(PolicyView.@Nullable RetentionView retention) {

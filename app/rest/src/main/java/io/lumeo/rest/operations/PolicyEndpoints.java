@@ -6,6 +6,7 @@ import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionExplanation;
 import io.lumeo.agent.runs.SnapshotCopyStatus;
 import io.lumeo.agent.runs.UpcomingPolicyRun;
+import io.lumeo.agent.validation.ClassicSnapshotCost;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.settings.VolumeSelector;
@@ -50,7 +51,15 @@ record PolicyEndpoints(AgentFacade managed, StorageSystemRegistry systems)
 
   /// The user-editable fields of a policy.
   static final List<String> SETTINGS =
-      List.of("title", "enabled", "schedule", "zone", "retention", "selectors");
+      List.of(
+          "title",
+          "enabled",
+          "schedule",
+          "zone",
+          "retention",
+          "selectors",
+          "perOrigin",
+          "onOriginGrowth");
 
   private static final int RUNS_SHOWN = 10;
   private static final int DEFAULT_DAYS = 30;
@@ -119,7 +128,12 @@ record PolicyEndpoints(AgentFacade managed, StorageSystemRegistry systems)
         status.lastRun(),
         copies(resolved, status),
         status.backups().stream().map(one -> backups(resolved, one)).toList(),
-        UpcomingPolicyRun.of(resolved.id(), resolved.timetable(), managed.now(), RUNS_SHOWN));
+        UpcomingPolicyRun.of(resolved.id(), resolved.timetable(), managed.now(), RUNS_SHOWN),
+        settings.snapshot().perOrigin(),
+        settings.snapshot().onOriginGrowth().orElse(null),
+        ClassicSnapshotCost.of(resolved, managed.inventories())
+            .map(it -> new PolicyView.ClassicSnapshotsView(it.volumes(), it.kept(), it.writes()))
+            .orElse(null));
   }
 
   private static RetentionView retentionView(RetentionPolicy rules) {

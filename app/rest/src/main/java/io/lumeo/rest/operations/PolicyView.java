@@ -2,6 +2,7 @@ package io.lumeo.rest.operations;
 
 import io.lumeo.agent.runs.PolicyStatus;
 import io.lumeo.agent.runs.UpcomingPolicyRun;
+import io.lumeo.configuration.settings.SnapshotSettings;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -13,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// @param volumes the currently selected volumes, such as `db1: vg0/pg-main`
 /// @param lastRun the latest run on any system, or null
 /// @param next the next ten runs
+/// @param classicSnapshots null if the policy takes none
 public record PolicyView(
     String id,
     String title,
@@ -26,7 +28,16 @@ public record PolicyView(
     PolicyStatus.@Nullable LastRun lastRun,
     List<ReplicationView> copies,
     List<PolicyBackupsView> backups,
-    List<UpcomingPolicyRun> next) {
+    List<UpcomingPolicyRun> next,
+    int perOrigin,
+    SnapshotSettings.@Nullable OriginGrowth onOriginGrowth,
+    @Nullable ClassicSnapshotsView classicSnapshots) {
+  /// The write cost of a policy's classic snapshots.
+  ///
+  /// @param volumes the volumes that get classic snapshots
+  /// @param kept the most that are kept of each volume
+  /// @param writes the most disk writes that the first write to a block then causes
+  public record ClassicSnapshotsView(List<String> volumes, int kept, int writes) {}
 
   /// The replication status from one system to another.
   ///

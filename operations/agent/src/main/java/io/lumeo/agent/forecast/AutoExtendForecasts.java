@@ -22,7 +22,6 @@ import java.util.stream.Stream;
 public record AutoExtendForecasts(
     Function<String, Optional<HostStatus>> hosts,
     Function<String, Optional<HostForecast>> outlooks,
-    ChangeRateStore changes,
     InstantSource clock)
     implements ForecastSource {
   /// Filling within this time at the recent rate is a burst; further ahead that rate means nothing.
@@ -64,11 +63,6 @@ public record AutoExtendForecasts(
             .filter(burn -> burn.fillsWithin(BURST))
             .map(BurstFillRate::toFull);
     return Stream.concat(predicted, burst.stream()).min(Duration::compareTo);
-  }
-
-  @Override
-  public OptionalLong changedBytesPerHour(String system, String uuid) {
-    return changes.bytesPerHour(system, uuid);
   }
 
   private static CapacityKind full(AutoExtendTargetKind target) {

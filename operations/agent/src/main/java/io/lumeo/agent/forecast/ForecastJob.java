@@ -39,7 +39,6 @@ public final class ForecastJob implements PeriodicJob {
   private final HostMonitorRegistry monitors;
   private final TimeSeriesStore samples;
   private final Function<AuditQuery, List<AuditRecord>> audit;
-  private final ChangeRateStore changes;
   private final PolicyChangeDetector rules;
   private final Supplier<Configuration> configuration;
   private final Map<String, HostForecast> forecasts = new ConcurrentHashMap<>();
@@ -49,13 +48,11 @@ public final class ForecastJob implements PeriodicJob {
       HostMonitorRegistry monitors,
       TimeSeriesStore samples,
       Function<AuditQuery, List<AuditRecord>> audit,
-      ChangeRateStore changes,
       PolicyChangeDetector rules,
       Supplier<Configuration> configuration) {
     this.monitors = monitors;
     this.samples = samples;
     this.audit = audit;
-    this.changes = changes;
     this.rules = rules;
     this.configuration = configuration;
   }
@@ -74,7 +71,6 @@ public final class ForecastJob implements PeriodicJob {
       var inventory = host.inventory();
       if (inventory != null && host.isReachable() && isDue(host.host(), growth, now)) {
         renew(inventory, now);
-        changes.update(inventory, now);
       }
     }
     return now.plus(isBeginning(now) ? STARTUP_INTERVAL : CHECK_INTERVAL);

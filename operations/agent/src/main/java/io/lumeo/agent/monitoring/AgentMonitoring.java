@@ -7,7 +7,6 @@ import io.lumeo.agent.MonitoringListener;
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.forecast.AutoExtendForecasts;
-import io.lumeo.agent.forecast.ChangeRateStore;
 import io.lumeo.agent.forecast.ForecastJob;
 import io.lumeo.agent.forecast.HostForecast;
 import io.lumeo.agent.forecast.PolicyChangeDetector;
@@ -98,13 +97,10 @@ public final class AgentMonitoring implements MonitoringListener {
     clock = state.time();
     samples = TimeSeriesStore.open(database);
     monitors = new HostMonitorRegistry(samples, environment.disks());
-    var changes = ChangeRateStore.open(database);
     snapshots = new SnapshotSpaceJob(monitors, () -> state.configuration().get().state());
     var rules = new PolicyChangeDetector(database);
-    forecasts =
-        new ForecastJob(monitors, samples, state.audit()::find, changes, rules, configuration);
-    growthForecasts =
-        new AutoExtendForecasts(monitors::status, forecasts::forecast, changes, state.time());
+    forecasts = new ForecastJob(monitors, samples, state.audit()::find, rules, configuration);
+    growthForecasts = new AutoExtendForecasts(monitors::status, forecasts::forecast, state.time());
     var baselines = new IopsBaselineJob(monitors, samples, environment.zone());
     alerting =
         new AlertEngine(
@@ -261,11 +257,6 @@ public final class AgentMonitoring implements MonitoringListener {
   @Override
   public Optional<Duration> timeToFull(String system, String uuid, AutoExtendTargetKind target) {
     return growthForecasts.timeToFull(system, uuid, target);
-  }
-
-  @Override
-  public OptionalLong changedBytesPerHour(String system, String uuid) {
-    return growthForecasts.changedBytesPerHour(system, uuid);
   }
 
   /// The latest poll result of each host, by name.

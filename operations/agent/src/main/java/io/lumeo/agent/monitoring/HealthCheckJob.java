@@ -5,7 +5,7 @@ import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.runs.AutoExtendCandidate;
-import io.lumeo.agent.runs.IneffectiveSetting;
+import io.lumeo.agent.validation.IneffectiveSetting;
 import io.lumeo.alerts.DisplayedHealthStatus;
 import io.lumeo.alerts.HealthOverview;
 import io.lumeo.alerts.metrics.MetricSample;
@@ -13,7 +13,6 @@ import io.lumeo.alerts.metrics.StorageMetrics;
 import io.lumeo.common.supervisor.ComponentSupervisor;
 import io.lumeo.common.supervisor.IsolatedTaskRunner;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.policies.GrowthRule;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.Severity;
 import io.lumeo.reports.doctor.HealthChecker;
@@ -171,9 +170,13 @@ final class HealthCheckJob implements PeriodicJob {
   /// The uuids of what this agent extends.
   private Set<String> extended(Inventory inventory) {
     return AutoExtendCandidate.of(
-            inventory.system(), inventory, configuration.get().growth(), ForecastSource.none())
+            inventory.system(),
+            inventory,
+            configuration.get().growth(),
+            configuration.get().policies(),
+            ForecastSource.none())
         .stream()
-        .filter(item -> item.rule().mode() == GrowthRule.Mode.MANAGED)
+        .filter(AutoExtendCandidate::isExtendedByLumeo)
         .map(AutoExtendCandidate::uuid)
         .collect(Collectors.toSet());
   }

@@ -6,7 +6,6 @@ import io.lumeo.agent.PollResult;
 import io.lumeo.agent.ProblemStore;
 import io.lumeo.agent.forecast.AutoExtendForecasts;
 import io.lumeo.agent.forecast.CapacityUsage;
-import io.lumeo.agent.forecast.ChangeRateStore;
 import io.lumeo.agent.forecast.ForecastJob;
 import io.lumeo.agent.forecast.HostForecast;
 import io.lumeo.agent.forecast.PolicyChangeDetector;
@@ -142,7 +141,6 @@ public record OnDemandMonitoring(
     return new AutoExtendForecasts(
         host -> Optional.ofNullable(hosts.get(host)),
         host -> Optional.ofNullable(outlooks.get(host)),
-        ChangeRateStore.view(database),
         () -> now);
   }
 

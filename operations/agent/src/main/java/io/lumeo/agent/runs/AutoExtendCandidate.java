@@ -2,6 +2,8 @@ package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.configuration.settings.GrowthSettings;
+import io.lumeo.configuration.settings.PolicySettings;
+import io.lumeo.configuration.settings.SnapshotSettings;
 import io.lumeo.policies.AutoExtendDecision;
 import io.lumeo.policies.AutoExtendInputs;
 import io.lumeo.policies.AutoExtendPolicy;
@@ -9,6 +11,7 @@ import io.lumeo.policies.AutoExtendTargetKind;
 import io.lumeo.policies.GrowthRule;
 import io.lumeo.policies.SizeOrPercent;
 import io.lumeo.policies.SnapshotAdmissionChecker;
+import io.lumeo.policies.SnapshotCowSize;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
@@ -20,6 +23,7 @@ import io.lumeo.storage.plan.Change;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -29,8 +33,14 @@ import org.jspecify.annotations.Nullable;
 /// @param settings the rule that holds for it
 /// @param uuid of the pool or volume
 /// @param group the uuid of the pool whose free space it grows into
+/// @param yielding the classic snapshots that must be deleted before the volume is extended
 public record AutoExtendCandidate(
-    GrowthSettings settings, GrowthRule rule, String uuid, String group, AutoExtendInputs facts) {
+    GrowthSettings settings,
+    GrowthRule rule,
+    String uuid,
+    String group,
+    AutoExtendInputs facts,
+    List<Volume> yielding) {
 
   /// The default threshold for pool metadata.
   private static final int METADATA_THRESHOLD_PERCENT = 70;
@@ -40,15 +50,28 @@ public record AutoExtendCandidate(
 
   /// The space that the LVM driver keeps free in a group for pool metadata, whatever the rule. It
   /// would refuse a step into it.
-  private static final SizeOrPercent MIN_RESERVE = new SizeOrPercent.Percent(5);
+  public static final SizeOrPercent MIN_RESERVE = new SizeOrPercent.Percent(5);
 
   /// The headroom of objects that take nothing from a volume group; their pool has its own rule.
   private static final long NO_LIMIT_BYTES = 1L << 60;
 
-  /// All objects on a host that have a rule. The first matching rule applies.
+  /// All objects on a host that have a rule, without regard to the settings of snapshot policies.
   public static List<AutoExtendCandidate> of(
       String host, Inventory inventory, List<GrowthSettings> settings, ForecastSource forecasts) {
-    var finder = new Finder(host, inventory, settings, forecasts);
+    return of(host, inventory, settings, List.of(), forecasts);
+  }
+
+  /// All objects on a host that have a rule. The first matching rule applies, and else
+  /// [GrowthSettings#DEFAULT_STORE_RULE] to the classic snapshots that Lumeo created.
+  ///
+  /// @param policies they limit the stores of their snapshots, and may let those yield to an origin
+  public static List<AutoExtendCandidate> of(
+      String host,
+      Inventory inventory,
+      List<GrowthSettings> settings,
+      List<PolicySettings> policies,
+      ForecastSource forecasts) {
+    var finder = new Finder(host, inventory, settings, policies, forecasts);
     return Stream.concat(
             inventory.pools().stream()
                 .filter(pool -> pool.isThin() && !pool.sharesAllSpace())
@@ -66,12 +89,13 @@ public record AutoExtendCandidate(
         : settings.reserve();
   }
 
-  private static GrowthRule rule(GrowthSettings settings, long groupBytes) {
+  private static GrowthRule rule(
+      GrowthSettings settings, long groupBytes, Optional<Long> maximumBytes) {
     return new GrowthRule(
         settings.mode(),
         settings.thresholdPercent(),
         settings.step(),
-        settings.maximumBytes().orElse(null),
+        maximumBytes.orElse(null),
         settings.coolDown(),
         reserve(settings, groupBytes),
         settings.leadTime());
@@ -94,6 +118,12 @@ public record AutoExtendCandidate(
   /// The display name: `vg0/thin metadata`.
   public String name() {
     return facts.name();
+  }
+
+  /// Returns whether Lumeo itself extends the object, and no snapshot of it prevents that.
+  public boolean isExtendedByLumeo() {
+    return rule.mode() == GrowthRule.Mode.MANAGED
+        && (facts.target() != AutoExtendTargetKind.FILE_SYSTEM || facts.obstacle() == null);
   }
 
   /// Decides whether to extend at `now`.
@@ -127,12 +157,20 @@ public record AutoExtendCandidate(
             headroom.copies(),
             headroom.spareMetadataBytes(),
             spares);
-    // A burst can fill a file system before its rate is known, so the cool-down ends once half of
-    // the space above the threshold is used.
-    boolean isUrgent =
-        growsFileSystem() && facts.usage().ratio() >= (100 + rule.thresholdPercent()) / 200.0;
     return new AutoExtendCandidate(
-        settings, rule, uuid, group, with(facts.usage(), wider, isUrgent ? null : lastGrownAt));
+        settings,
+        rule,
+        uuid,
+        group,
+        with(facts.usage(), wider, isUrgent() ? null : lastGrownAt),
+        yielding);
+  }
+
+  /// Whether half of the space above the threshold of a file system or store is used. A burst can
+  /// fill them before its rate is known, so this ends the cool-down.
+  boolean isUrgent() {
+    return (growsFileSystem() || facts.target() == AutoExtendTargetKind.SNAPSHOT_STORE)
+        && facts.usage().ratio() >= (100 + rule.thresholdPercent()) / 200.0;
   }
 
   private AutoExtendInputs with(
@@ -178,7 +216,11 @@ public record AutoExtendCandidate(
 
   /// Matches the objects of an inventory with rules, and gathers their facts.
   private record Finder(
-      String host, Inventory inventory, List<GrowthSettings> rules, ForecastSource forecasts) {
+      String host,
+      Inventory inventory,
+      List<GrowthSettings> rules,
+      List<PolicySettings> policies,
+      ForecastSource forecasts) {
 
     Stream<AutoExtendCandidate> ofPool(Pool pool) {
       var settings =
@@ -206,12 +248,13 @@ public record AutoExtendCandidate(
       // The spare for repairs is as large as the metadata.
       var inGroup =
           isData
-              ? headroom(group, pool.layout(), 0)
-              : headroom(group, RaidLayout.LINEAR, usage.sizeBytes());
+              ? headroom(group, pool.layout(), 0, 0)
+              : headroom(group, RaidLayout.LINEAR, usage.sizeBytes(), 0);
       return new AutoExtendCandidate(
           settings,
           isData
-              ? AutoExtendCandidate.rule(settings, group.data().sizeBytes())
+              ? AutoExtendCandidate.rule(
+                  settings, group.data().sizeBytes(), settings.maximumBytes())
               : metadataRule(settings),
           pool.uuid(),
           group.uuid(),
@@ -235,7 +278,8 @@ public record AutoExtendCandidate(
               file != null && file.diskLimitBytes(usage) - usage.sizeBytes() < pool.unitBytes()
                   ? "the disk that holds %s has no space for it; free or add space there"
                       .formatted(file.path())
-                  : null));
+                  : null),
+          List.of());
     }
 
     /// A classic snapshot's store grows, and any other volume with its file system.
@@ -249,6 +293,9 @@ public record AutoExtendCandidate(
                   isStore
                       ? target instanceof GrowthSettings.SnapshotStoreTarget
                       : isFor(target, volume));
+      if (settings == null && isStore && volume.tags().contains(VolumeTags.MANAGED)) {
+        settings = GrowthSettings.DEFAULT_STORE_RULE;
+      }
       var fileSystem = volume.fileSystem();
       var usage =
           isStore
@@ -262,9 +309,15 @@ public record AutoExtendCandidate(
       }
       var target = isStore ? AutoExtendTargetKind.SNAPSHOT_STORE : AutoExtendTargetKind.FILE_SYSTEM;
       var group = inventory.rootPool(pool);
-      var headroom = pool.isThin() ? unlimited(group) : headroom(pool, volume.layout(), 0);
-      // The exception table comes on top of the origin's size.
-      Long storeLimit = volume.sizeBytes() + volume.sizeBytes() / 100 + pool.unitBytes();
+      var obstacle = isStore ? null : SnapshotAdmissionChecker.obstacleToGrowth(inventory, volume);
+      var yielding =
+          obstacle == null
+              ? List.<Volume>of()
+              : ClassicSnapshotRotation.yieldingToGrowth(inventory, volume, policies);
+      var freedBytes = yielding.stream().mapToLong(ClassicSnapshotRotation::storeBytes).sum();
+      var headroom =
+          pool.isThin() ? unlimited(group) : headroom(pool, volume.layout(), 0, freedBytes);
+      Long storeLimit = SnapshotCowSize.complete(volume.sizeBytes(), pool.unitBytes());
       var facts =
           new AutoExtendInputs(
               target,
@@ -278,9 +331,31 @@ public record AutoExtendCandidate(
               forecasts.timeToFull(host, volume.uuid(), target).orElse(null),
               null,
               volume.health(),
-              isStore ? null : SnapshotAdmissionChecker.obstacleToGrowth(inventory, volume));
-      var rule = AutoExtendCandidate.rule(settings, headroom.sizeBytes());
-      return Stream.of(new AutoExtendCandidate(settings, rule, volume.uuid(), group.uuid(), facts));
+              obstacle == null || !yielding.isEmpty() ? null : obstacle + growthAdvice(volume));
+      var maximum =
+          Stream.concat(settings.maximumBytes().stream(), storeMaximum(volume).stream())
+              .min(Long::compare);
+      var rule = AutoExtendCandidate.rule(settings, headroom.sizeBytes(), maximum);
+      return Stream.of(
+          new AutoExtendCandidate(settings, rule, volume.uuid(), group.uuid(), facts, yielding));
+    }
+
+    private Optional<Long> storeMaximum(Volume snapshot) {
+      return ClassicSnapshotRotation.policyOf(snapshot, policies)
+          .flatMap(policy -> policy.snapshot().storeMaximum())
+          .map(maximum -> Math.max(1, maximum.toBytes(snapshot.sizeBytes())));
+    }
+
+    private String growthAdvice(Volume origin) {
+      return inventory.snapshotsOf(origin.uuid()).stream()
+          .flatMap(snapshot -> ClassicSnapshotRotation.policyOf(snapshot, policies).stream())
+          .filter(policy ->
+              policy.snapshot().onOriginGrowth().orElse(null)
+                  != SnapshotSettings.OriginGrowth.DELETE)
+          .findFirst()
+          .map(policy ->
+              ", or set snapshot.onOriginGrowth of policy %s to 'delete'".formatted(policy.id()))
+          .orElse("");
     }
 
     private @Nullable GrowthSettings first(String name, Predicate<GrowthSettings.Target> kind) {
@@ -307,10 +382,10 @@ public record AutoExtendCandidate(
 
     /// Striped volumes grow by whole stripes, or the system rounds up, perhaps past the maximum.
     private static AutoExtendInputs.BackingSpace headroom(
-        Pool group, RaidLayout layout, long spareMetadataBytes) {
+        Pool group, RaidLayout layout, long spareMetadataBytes, long freedBytes) {
       return new AutoExtendInputs.BackingSpace(
           group.data().sizeBytes(),
-          group.data().freeBytes(),
+          group.data().freeBytes() + freedBytes,
           group.unitBytes() * layout.stripes(),
           layout.copies(),
           spareMetadataBytes,

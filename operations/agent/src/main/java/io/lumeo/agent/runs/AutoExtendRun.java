@@ -6,6 +6,7 @@ import static io.lumeo.problem.ProblemCode.GROUP_CANNOT_EXTEND;
 import static io.lumeo.problem.ProblemCode.POOL_NOT_MONITORED;
 
 import io.lumeo.agent.JobRunContext;
+import io.lumeo.agent.JobRunRecord;
 import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.audit.AuditIndex;
@@ -19,11 +20,14 @@ import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanOutcome;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -108,6 +112,8 @@ public final class AutoExtendRun {
     // A snapshot that could not be extended has been deleted, or a rule taken away.
     var names = items.stream().map(AutoExtendCandidate::name).collect(Collectors.toSet());
     context.state().problems().clearMissing(context.name(), CODES, names);
+    backoff.keepOnly(names);
+    recorded.keepOnly(names);
     return report;
   }
 
@@ -118,7 +124,8 @@ public final class AutoExtendRun {
   }
 
   private List<AutoExtendCandidate> items(Inventory inventory, List<GrowthSettings> rules) {
-    return AutoExtendCandidate.of(context.name(), inventory, rules, context.forecasts());
+    return AutoExtendCandidate.of(
+        context.name(), inventory, rules, context.configuration().policies(), context.forecasts());
   }
 
   private void run(AutoExtendCandidate item, Inventory inventory)
@@ -152,8 +159,40 @@ public final class AutoExtendRun {
           item.settings().spareDevices().isEmpty()
               ? found.get().withHistoryAndSpares(lastGrownAt, List.of()).decide(now)
               : spares.decide(found.get(), current, lastGrownAt, now);
-      execute(found.get(), decision);
+      if (decision instanceof AutoExtendDecision.Blocked blocked
+          && blocked.missingBytes() > 0
+          && freeSpaceForStore(found.get(), current, blocked)) {
+        if (!context.isDry()) {
+          run(item, inventory);
+        }
+      } else {
+        execute(found.get(), decision);
+      }
     }
+  }
+
+  /// Deletes one snapshot, if [ClassicSnapshotRotation] offers any, so that a store can grow.
+  private boolean freeSpaceForStore(
+      AutoExtendCandidate item, Inventory inventory, AutoExtendDecision.Blocked blocked)
+      throws IOException {
+    if (item.facts().target() != AutoExtendTargetKind.SNAPSHOT_STORE) {
+      return false;
+    }
+    var store = inventory.volume(item.uuid()).orElseThrow();
+    var other = new ClassicSnapshotRotation(context, inventory).forGrowth(store, item.isUrgent());
+    return other.isPresent() && delete(item, other.get(), blocked.reason());
+  }
+
+  private boolean delete(AutoExtendCandidate item, Volume snapshot, String reason)
+      throws IOException {
+    var intent =
+        intent(item, "snapshot.purge")
+            .withTargets(List.of(snapshot.uuid()))
+            .withName(snapshot.name());
+    var change = new Change.Delete(snapshot.uuid(), VolumeTags.isInTrash(snapshot.tags()));
+    var result = recordResult(item, context.attempt(intent, change, reason));
+    reportFailure(item, result, reason);
+    return result.isSuccess();
   }
 
   private Optional<AutoExtendCandidate> reload(AutoExtendCandidate item, Inventory inventory) {
@@ -175,7 +214,8 @@ public final class AutoExtendRun {
     return AuditIndex.view(context.state().database()).find(query).stream().findFirst();
   }
 
-  private void execute(AutoExtendCandidate item, AutoExtendDecision decision) throws IOException {
+  private void execute(AutoExtendCandidate item, AutoExtendDecision decision)
+      throws IOException, InterruptedException {
     switch (decision) {
       case AutoExtendDecision.NoAction _ -> {
         context.resolve(POOL_NOT_MONITORED, item.name());
@@ -201,7 +241,8 @@ public final class AutoExtendRun {
 
   /// A volume is not extended until its file system fills it. Otherwise one that cannot grow would
   /// use up the group step by step.
-  private void extend(AutoExtendCandidate item, AutoExtendDecision.Grow grow) throws IOException {
+  private void extend(AutoExtendCandidate item, AutoExtendDecision.Grow grow)
+      throws IOException, InterruptedException {
     if (item.growsFileSystem() && !isFilled(item)) {
       var reason =
           ("%s; the file system must first grow to the current size of volume %s before the"
@@ -211,6 +252,56 @@ public final class AutoExtendRun {
         return;
       }
     }
+    if (item.yielding().isEmpty()) {
+      resize(item, grow);
+      return;
+    }
+    var reason = grow.reason() + "; snapshot.onOriginGrowth is 'delete'";
+    for (var snapshot :
+        item.yielding().stream().sorted(ClassicSnapshotRotation.OLDEST_FIRST).toList()) {
+      if (!delete(item, snapshot, reason)) {
+        return;
+      }
+    }
+    if (!context.isDry()) { // the system cannot plan the extension while the snapshots exist
+      resize(item, grow);
+      replaceSnapshots(item);
+    }
+  }
+
+  /// Runs the policies whose snapshots have yielded, so that the volume does not stay unprotected
+  /// until their next scheduled runs.
+  private void replaceSnapshots(AutoExtendCandidate item) throws IOException, InterruptedException {
+    var policies =
+        item.yielding().stream()
+            .flatMap(it ->
+                ClassicSnapshotRotation.policyOf(it, context.configuration().policies()).stream())
+            .distinct()
+            .map(ResolvedPolicy::of)
+            .toList();
+    for (var policy : policies) {
+      try {
+        var inventory = context.system().basicInventory();
+        var volumes =
+            policy.volumes(context.name(), inventory).stream()
+                .map(Volume::uuid)
+                .filter(uuid -> policy.settings().together() || uuid.equals(item.uuid()))
+                .toList();
+        var created =
+            new SnapshotPolicyRun(context, policy, context.now().truncatedTo(ChronoUnit.SECONDS))
+                .run(volumes, inventory);
+        created.lines().forEach(line -> report.add(line.object(), line.result()));
+        if (created.result() != JobRunRecord.Result.DONE) {
+          context.report(ProblemCode.SNAPSHOT_RUN_FAILED, policy.id(), created.detail());
+        }
+      } catch (StorageSystemException failure) {
+        report.add(item.name(), new JobActionResult.Failed(failure));
+        context.report(ProblemCode.SNAPSHOT_RUN_FAILED, policy.id(), failure.getMessage());
+      }
+    }
+  }
+
+  private void resize(AutoExtendCandidate item, AutoExtendDecision.Grow grow) throws IOException {
     var result =
         context.attempt(intent(item, item.verb()), item.change(grow.toBytes()), grow.reason());
     if (result.isSuccess() && item.growsFileSystem()) {
@@ -309,7 +400,7 @@ public final class AutoExtendRun {
 
   /// Adds the spare devices to the volume group, then decides again from the host's new state.
   private void addDevices(AutoExtendCandidate item, AutoExtendDecision.AddDevices add)
-      throws IOException {
+      throws IOException, InterruptedException {
     if (!act(item, item.verb(), new Change.AddDevices(item.group(), add.devices()), add.reason())
         || context.isDry()) {
       return;

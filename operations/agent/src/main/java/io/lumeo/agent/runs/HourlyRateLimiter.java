@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 
 /// A rate limit of once an hour per key. Not thread-safe.
 final class HourlyRateLimiter {
@@ -23,6 +24,11 @@ final class HourlyRateLimiter {
 
   boolean wasAcquiredAt(String key, Instant at) {
     return at.equals(last.get(key));
+  }
+
+  /// Forgets the keys of objects that no longer exist.
+  void keepOnly(Set<String> keys) {
+    last.keySet().retainAll(keys);
   }
 
   void reset(String key) {

@@ -12,6 +12,7 @@ import io.lumeo.policies.RetentionPlanner;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
@@ -23,6 +24,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -58,7 +60,36 @@ public final class RetentionRun {
         policy.retention(),
         now,
         clockMoved,
-        deletedVolumes(policy, inventory, now));
+        deletedVolumes(policy, inventory, now),
+        classicLimits(policy, inventory));
+  }
+
+  /// The snapshots that a policy would delete now if the `planned` ones existed, oldest first.
+  static List<RetentionCandidate> deletions(
+      JobRunContext context,
+      ResolvedPolicy policy,
+      Inventory inventory,
+      List<RetentionCandidate> planned) {
+    var now = context.now();
+    var snapshots = new ArrayList<>(VolumeSelection.snapshots(inventory, context.inspected()));
+    snapshots.addAll(planned);
+    return RetentionPlanner.plan(
+            snapshots,
+            policy.retention(),
+            now,
+            context.clockMoved().get(),
+            deletedVolumes(policy, inventory, now),
+            classicLimits(policy, inventory))
+        .deletions();
+  }
+
+  /// Validation rejects rules that keep more, but a volume may have been created since.
+  private static Map<String, Integer> classicLimits(ResolvedPolicy policy, Inventory inventory) {
+    return inventory.volumes().stream()
+        .filter(volume -> volume.supports(StorageCapability.CLASSIC_SNAPSHOT))
+        .collect(
+            Collectors.toMap(
+                Volume::uuid, _ -> policy.settings().snapshot().perOrigin(), Math::max));
   }
 
   /// The volumes that only their snapshots remember. One in the trash counts once it has expired
@@ -167,7 +198,8 @@ public final class RetentionRun {
             policy.retention(),
             now,
             context.clockMoved().get(),
-            deletedVolumes(policy, inventory, now));
+            deletedVolumes(policy, inventory, now),
+            classicLimits(policy, inventory));
     var report = new JobRunReport();
     for (var verdict : plan.verdicts().reversed()) {
       if (!verdict.keep() && !context.isStopping()) {

@@ -11,7 +11,6 @@ import io.lumeo.policies.RetentionCandidate;
 import io.lumeo.policies.RetentionPlanner;
 import io.lumeo.policies.SizeOrPercent;
 import io.lumeo.policies.SnapshotAdmissionChecker;
-import io.lumeo.policies.SnapshotCowSize;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
@@ -61,15 +60,6 @@ sealed interface SnapshotCreationDecision {
       Inventory inventory,
       Volume volume,
       List<RetentionCandidate> snapshots) {
-    /// Store size as a percentage of the expected changes.
-    private static final int SAFETY_PERCENT = 200;
-
-    /// The store size while the change rate is unknown.
-    private static final SizeOrPercent DEFAULT_STORE = new SizeOrPercent.Percent(20);
-
-    /// What a classic snapshot leaves free in its group.
-    private static final SizeOrPercent GROUP_RESERVE = new SizeOrPercent.Percent(5);
-
     private SnapshotCreationDecision choose(long promisedBytes) {
       var stop = RetentionPlanner.reasonToStop(snapshots, policy.retention(), volume.uuid());
       if (stop != null) {
@@ -149,23 +139,25 @@ sealed interface SnapshotCreationDecision {
       if (!(minimum instanceof AdmissionDecision.Admitted)) {
         return notNow(minimum);
       }
-      var size = storeSize(group.unitBytes());
-      // Including those in the trash, which still slow every write.
-      var existing =
-          inventory.volumes().stream()
-              .filter(one ->
-                  one.kind() == Volume.Kind.CLASSIC_SNAPSHOT && volume.uuid().equals(one.origin()))
-              .toList()
-              .size();
-      var admission =
-          SnapshotAdmissionChecker.checkClassic(
-              volume.name(), existing, settings().perOrigin(), size.bytes(), usage, GROUP_RESERVE);
-      return admission instanceof AdmissionDecision.Admitted
-          ? create(
-              new Change.StoreSize.Bytes(size.bytes()),
-              "as configured, with a store of %s for changed blocks: %s"
-                  .formatted(MetricUnit.BYTES.format((double) size.bytes()), size.reason()))
-          : notNow(admission);
+      var rotation = new ClassicSnapshotRotation(context, inventory);
+      var count = rotation.checkCount(policy, volume);
+      if (!(count instanceof AdmissionDecision.Admitted)) {
+        return notNow(count);
+      }
+      var bytes = settings().initialStoreBytes(volume.sizeBytes(), group.unitBytes());
+      var reserve = AutoExtendCandidate.MIN_RESERVE;
+      var space = SnapshotAdmissionChecker.checkClassic(bytes, usage, reserve);
+      if (space instanceof AdmissionDecision.Refused(var reason, _)) {
+        var missingBytes = bytes + reserve.toBytes(usage.sizeBytes()) - usage.freeBytes();
+        return rotation
+            .forNewSnapshot(policy, volume, missingBytes)
+            .<SnapshotCreationDecision>map(it -> new DeleteFirst(VolumeSelection.facts(it), reason))
+            .orElseGet(() -> notNow(space));
+      }
+      return create(
+          new Change.StoreSize.Bytes(bytes),
+          "as configured, with a store of %s for changed blocks"
+              .formatted(MetricUnit.BYTES.format((double) bytes)));
     }
 
     private AdmissionDecision minimumFree(SpaceUsage usage) {
@@ -197,35 +189,6 @@ sealed interface SnapshotCreationDecision {
         case AdmissionDecision.DeleteFirst(var snapshot, var reason) ->
             new DeleteFirst(snapshot, reason);
       };
-    }
-
-    /// The store size that the policy sets, or enough for the changes expected until later
-    /// snapshots replace this one.
-    private SnapshotCowSize storeSize(long unitBytes) {
-      var life = policy.timetable().period(key.scheduledAt()).multipliedBy(settings().perOrigin());
-      var store = settings().store();
-      var changed = context.forecasts().changedBytesPerHour(context.name(), volume.uuid());
-      var rate = store.isEmpty() && changed.isPresent() ? Long.valueOf(changed.getAsLong()) : null;
-      var size =
-          SnapshotCowSize.of(
-              volume.sizeBytes(),
-              rate,
-              life,
-              SAFETY_PERCENT,
-              store.orElse(DEFAULT_STORE),
-              unitBytes);
-      var sizing =
-          store.isEmpty()
-              ? size
-              : new SnapshotCowSize(size.bytes(), store.get().format() + " as configured");
-      return settings().storeMaximum().map(most -> atMost(sizing, most, unitBytes)).orElse(sizing);
-    }
-
-    private SnapshotCowSize atMost(SnapshotCowSize sizing, SizeOrPercent maximum, long unitBytes) {
-      var most = Math.max(unitBytes, maximum.toBytes(volume.sizeBytes()) / unitBytes * unitBytes);
-      return sizing.bytes() <= most
-          ? sizing
-          : new SnapshotCowSize(most, sizing.reason() + "; at most " + maximum.format());
     }
 
     private SnapshotCreationDecision create(Change.@Nullable StoreSize store, String reason) {

@@ -42,7 +42,6 @@ class ForecastsTest {
   @TempDir Path directory;
   private StateDatabase database;
   private TimeSeriesStore samples;
-  private ChangeRateStore changes;
   private HostMonitorRegistry monitors;
   private final List<AuditRecord> audit = new ArrayList<>();
   private Configuration configuration = ConfigurationFixtures.with("");
@@ -54,17 +53,11 @@ class ForecastsTest {
   void open() throws StateDatabaseException {
     database = StateDatabase.open(directory.resolve("state.db"));
     samples = TimeSeriesStore.open(database);
-    changes = ChangeRateStore.open(database);
     monitors = new HostMonitorRegistry(samples, (host, inventoryAt) -> Map.of());
     round =
         new ForecastJob(
-            monitors,
-            samples,
-            this::find,
-            changes,
-            new PolicyChangeDetector(database),
-            () -> configuration);
-    foreseen = new AutoExtendForecasts(monitors::status, round::forecast, changes, () -> NOW);
+            monitors, samples, this::find, new PolicyChangeDetector(database), () -> configuration);
+    foreseen = new AutoExtendForecasts(monitors::status, round::forecast, () -> NOW);
   }
 
   @AfterEach
@@ -327,27 +320,6 @@ class ForecastsTest {
         .hasValue(120 * HostFixture.GIB);
     assertThat(foreseen.fillBytesPerHour("db1", "gone", AutoExtendTargetKind.FILE_SYSTEM))
         .isEmpty();
-  }
-
-  @Test
-  void snapshotStoreIndicatesOriginChangeRate() {
-    var host =
-        HostFixture.host("db1")
-            .with(
-                HostFixture.snapshot("a", "home-uuid", NOW.minus(Duration.ofHours(10)), 100 << 20))
-            .with(HostFixture.snapshot("b", "home-uuid", NOW.minus(Duration.ofHours(2)), 40 << 20))
-            .with(HostFixture.snapshot("new", "root-uuid", NOW.minusSeconds(60), 1 << 20));
-    assertThat(ChangeRateStore.of(host.inventory(NOW), NOW))
-        .isEqualTo(Map.of("home-uuid", 20L << 20));
-    monitors.onPoll(host.successfulPoll(NOW));
-    round.perform(NOW);
-    assertThat(foreseen.changedBytesPerHour("db1", "home-uuid")).hasValue(20 << 20);
-    assertThat(foreseen.changedBytesPerHour("db1", "root-uuid")).isEmpty();
-    host.volumes.clear();
-    changes.update(host.inventory(NOW), NOW);
-    assertThat(foreseen.changedBytesPerHour("db1", "home-uuid"))
-        .as("what was seen is remembered when the snapshots are gone")
-        .hasValue(20 << 20);
   }
 
   @Test

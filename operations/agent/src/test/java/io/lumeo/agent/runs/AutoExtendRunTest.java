@@ -264,11 +264,6 @@ class AutoExtendRunTest {
             ? Optional.of(Duration.ofHours(2))
             : Optional.empty();
       }
-
-      @Override
-      public OptionalLong changedBytesPerHour(String system, String uuid) {
-        return OptionalLong.empty();
-      }
     };
   }
 
@@ -282,11 +277,6 @@ class AutoExtendRunTest {
     @Override
     public Optional<Duration> timeToFull(String system, String uuid, AutoExtendTargetKind target) {
       return forecasts.timeToFull(system, uuid, target);
-    }
-
-    @Override
-    public OptionalLong changedBytesPerHour(String system, String uuid) {
-      return forecasts.changedBytesPerHour(system, uuid);
     }
   }
 

@@ -17,7 +17,6 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.policies.AutoExtendTargetKind;
 import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.ProblemCode;
@@ -46,8 +45,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -1055,9 +1052,9 @@ class SnapshotSchedulerTest {
           assertThat(snapshot.data().sizeBytes()).isEqualTo(GIB);
           assertThat(snapshot.origin()).isEqualTo(raw);
         });
-    assertThat(fixture.results("snapshot.create").getLast()).isEqualTo(AuditResult.REFUSED);
-    assertThat(fixture.records("snapshot.create").getLast().entry().reason())
-        .contains("raw has 2 classic snapshots");
+    assertThat(fixture.results("snapshot.create")).hasSize(3).containsOnly(AuditResult.DONE);
+    assertThat(fixture.records("snapshot.delete").getLast().entry().reason())
+        .contains("T130000Z: snapshot.perOrigin allows only 2 classic snapshots");
   }
 
   @Test
@@ -1175,27 +1172,8 @@ class SnapshotSchedulerTest {
                     .formatted(volume, snapshot, more))
             .getFirst();
     var inventory = system.inventory();
-    var forecasts =
-        new ForecastSource() {
-          @Override
-          public OptionalLong fillBytesPerHour(
-              String host, String uuid, AutoExtendTargetKind target) {
-            return OptionalLong.empty();
-          }
-
-          @Override
-          public Optional<Duration> timeToFull(
-              String host, String uuid, AutoExtendTargetKind target) {
-            return Optional.empty();
-          }
-
-          @Override
-          public OptionalLong changedBytesPerHour(String host, String uuid) {
-            return OptionalLong.of(GIB / 24);
-          }
-        };
     return SnapshotCreationDecision.of(
-        new JobRunContext(host(), fixture.state(), forecasts, () -> false),
+        fixture.on(host()),
         terms,
         new PolicyRunKey("p", Instant.parse("2026-03-02T01:00:00Z")),
         SnapshotIndex.of(inventory),
@@ -1204,16 +1182,15 @@ class SnapshotSchedulerTest {
   }
 
   @Test
-  void aStoreFollowsTheRateOfChangeSeenUnlessItIsConfigured() throws Exception {
+  void aStoreStartsAtAFifthOfItsOriginUnlessItIsConfigured() throws Exception {
     system.thickVolume("vg0", "raw", 10 * GIB);
 
-    // 1 GiB a day, at most two snapshots of one day each, doubled as a safety margin.
     assertThat(((SnapshotCreationDecision.Create) choice("kind: auto", "raw", "")).change().store())
-        .isEqualTo(new Change.StoreSize.Bytes(4 * GIB));
+        .isEqualTo(new Change.StoreSize.Bytes(2 * GIB));
     assertThat(((SnapshotCreationDecision.Create) choice("store: 10%", "raw", "")).change().store())
         .isEqualTo(new Change.StoreSize.Bytes(GIB));
     assertThat(((SnapshotCreationDecision.Create) choice("store: 10%", "raw", "")).reason())
-        .contains("10 % as configured");
+        .contains("a store of 1 GiB");
   }
 
   @Test

@@ -120,6 +120,23 @@ public record GrowthSettings(
           .withCheck(GrowthSettings::checkDelegated)
           .withCheck(GrowthSettings::checkMaximum);
 
+  /// The rule for the classic snapshots that Lumeo created and that no configured rule matches. It
+  /// has no cool-down, because a full store loses its snapshot.
+  public static final GrowthSettings DEFAULT_STORE_RULE =
+      new GrowthSettings(
+          "default-store",
+          Glob.ANY,
+          new SnapshotStoreTarget(Glob.ANY),
+          Mode.MANAGED,
+          70,
+          new SizeOrPercent.Percent(20),
+          Optional.empty(),
+          Duration.ZERO,
+          new SizeOrPercent.Percent(5),
+          Duration.ofHours(1),
+          List.of(),
+          Optional.empty());
+
   /// The objects that a rule extends.
   public sealed interface Target {
     Glob glob();

@@ -4,17 +4,22 @@ import io.lumeo.configuration.syntax.ConfigScalarTypes;
 import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.configuration.syntax.ConfigValues;
 import io.lumeo.policies.SizeOrPercent;
+import io.lumeo.policies.SnapshotCowSize;
 import java.util.List;
 import java.util.Optional;
 
 /// The kind, store size and limits of a policy's snapshots.
 ///
 /// @param storeMaximum the maximum store size, in bytes or as a percentage of the origin
+/// @param perOrigin the most classic snapshots that are kept of a volume; one more exists during a
+///   rotation
+/// @param onOriginGrowth empty if the user has not chosen
 public record SnapshotSettings(
     Kind kind,
     Optional<SizeOrPercent> store,
     Optional<SizeOrPercent> storeMaximum,
     int perOrigin,
+    Optional<OriginGrowth> onOriginGrowth,
     boolean active,
     boolean readOnly) {
   static final ConfigSection<SnapshotSettings> SECTION =
@@ -27,8 +32,7 @@ public record SnapshotSettings(
           .optional(
               "store",
               ConfigScalarTypes.AMOUNT,
-              "the size of a classic snapshot's copy-on-write space (default: based on the"
-                  + " measured change rate)")
+              "the initial size of a classic snapshot's copy-on-write space, which grows as it fills (default: 20% of its origin)")
           .optional(
               "storeMaximum",
               ConfigScalarTypes.AMOUNT,
@@ -36,8 +40,12 @@ public record SnapshotSettings(
           .withDefault(
               "perOrigin",
               ConfigScalarTypes.integer(1, 64),
-              "2",
-              "the maximum number of classic snapshots per volume; each one slows writes")
+              "7",
+              "the maximum number of classic snapshots to keep of a volume; each one slows writes")
+          .optional(
+              "onOriginGrowth",
+              ConfigScalarTypes.oneOf(OriginGrowth.class),
+              "whether to 'delete' or 'keep' a volume's classic snapshots when they prevent its auto-extension; required if it has a growth rule")
           .withDefault(
               "active",
               ConfigScalarTypes.BOOLEAN,
@@ -53,6 +61,25 @@ public record SnapshotSettings(
     AUTO,
     THIN,
     CLASSIC
+  }
+
+  /// What yields when a volume must grow: LVM cannot extend an active origin of classic snapshots.
+  public enum OriginGrowth {
+    /// The snapshots are deleted, the volume is extended, and a new snapshot is taken.
+    DELETE,
+    /// The snapshots stay, and the volume is not extended.
+    KEEP
+  }
+
+  /// Returns the size of a new classic snapshot's store, in bytes.
+  ///
+  /// @param unitBytes the volume group's allocation unit
+  public long initialStoreBytes(long originBytes, long unitBytes) {
+    return SnapshotCowSize.initial(
+        originBytes,
+        store.orElse(new SizeOrPercent.Percent(SnapshotCowSize.DEFAULT_PERCENT)),
+        storeMaximum.orElse(null),
+        unitBytes);
   }
 
   private static void checkStore(ConfigValues values) {

@@ -7,8 +7,8 @@ import java.time.Duration;
 /// The trash retention of snapshots that a policy deletes.
 ///
 /// @param thin for thin snapshots and those of Lumeo pools
-/// @param classic for classic snapshots, which slow writes to their origin and count against the
-///   policy's limit until purged
+/// @param classic for classic snapshots, which slow writes to their origin; they are purged early
+///   if the policy needs their place
 public record TrashSettings(Duration thin, Duration classic) {
   public static final ConfigSection<TrashSettings> SECTION =
       ConfigSection.of(

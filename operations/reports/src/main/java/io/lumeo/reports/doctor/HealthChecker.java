@@ -75,7 +75,7 @@ public final class HealthChecker {
   public static boolean isResolvedByAutoExtend(ProblemCode code, boolean isNote) {
     return switch (code) {
       case POOL_OVER_PROVISIONED -> !isNote;
-      case POOL_METADATA_FILLS_FIRST, SNAPSHOT_NOT_EXTENDED -> true;
+      case POOL_METADATA_FILLS_FIRST, SNAPSHOT_NOT_EXTENDED, EXTENSION_BLOCKED -> true;
       default -> false;
     };
   }

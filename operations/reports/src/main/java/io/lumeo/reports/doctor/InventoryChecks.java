@@ -30,7 +30,7 @@ record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
   /// A file system above this usage will soon need an extension.
   private static final double EXTENSION_LIKELY_RATIO = 0.70;
 
-  /// A classic snapshot slows every write for as long as it exists.
+  /// A classic snapshot slows every write for as long as it exists. Those of policies expire.
   private static final Duration CLASSIC_SNAPSHOT_AGE = Duration.ofDays(14);
 
   /// Longer than the twelve months that are kept by default, with a month to spare.
@@ -38,6 +38,7 @@ record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
 
   private static final Duration MAX_CLOCK_SKEW = Duration.ofHours(1);
 
+  private static final int MAX_MANUAL_CLASSIC_SNAPSHOTS = 2;
   private static final int MAX_NAMES = 5;
 
   void run() {
@@ -228,7 +229,11 @@ record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
           snapshot,
           "snapshot %s has a creation time in the future: %s".formatted(name(snapshot), created),
           List.of(advisor.inspect("timedatectl")));
-    } else if (age.compareTo(classic ? CLASSIC_SNAPSHOT_AGE : THIN_SNAPSHOT_AGE) > 0
+    } else if (age.compareTo(
+                classic && !VolumeTags.hasPolicy(snapshot.tags())
+                    ? CLASSIC_SNAPSHOT_AGE
+                    : THIN_SNAPSHOT_AGE)
+            > 0
         && state != HealthStatus.State.INVALID
         && state != HealthStatus.State.FAILED) {
       problems.add(
@@ -241,15 +246,22 @@ record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
   }
 
   private void checkClassicSnapshots(Volume origin, List<Volume> snapshots) {
-    if (snapshots.size() > SnapshotAdmissionChecker.MAX_CLASSIC_PER_ORIGIN) {
+    // A policy's count was accepted with its cost, and an invalid snapshot copies nothing.
+    var manual =
+        snapshots.stream()
+            .filter(it ->
+                !VolumeTags.hasPolicy(it.tags())
+                    && it.health().state() != HealthStatus.State.INVALID)
+            .toList();
+    if (manual.size() > MAX_MANUAL_CLASSIC_SNAPSHOTS) {
       problems.add(
           ProblemCode.TOO_MANY_CLASSIC_SNAPSHOTS,
           origin,
           "%s has %d classic snapshots".formatted(name(origin), snapshots.size()),
           remove(
-              snapshots.stream()
+              manual.stream()
                   .sorted(Comparator.comparing(Volume::name))
-                  .skip(SnapshotAdmissionChecker.MAX_CLASSIC_PER_ORIGIN)));
+                  .skip(MAX_MANUAL_CLASSIC_SNAPSHOTS)));
     }
     var usage = origin.fileSystem() == null ? null : origin.fileSystem().usage();
     if (usage != null

@@ -54,7 +54,15 @@ public record ConfigurationService(ServiceContext context) {
   ///
   /// @throws IOException if the other files cannot be read
   public List<ConfigError> check(String text) throws IOException {
-    return errors(withMainFile(text));
+    var sources = withMainFile(text);
+    return switch (read(sources)) {
+      case ConfigParseResult.Invalid(var errors) -> errors;
+      case ConfigParseResult.Valid(var after) ->
+          new ConfigurationChecker(context)
+              .previewEdit(store().read(), after).stream()
+                  .map(it -> new ConfigError(sources.getFirst().file(), 1, 1, "", it.message()))
+                  .toList();
+    };
   }
 
   /// Replaces the main file and activates the result. A dry run returns version 0.
@@ -131,13 +139,14 @@ public record ConfigurationService(ServiceContext context) {
 
   private void validate(ConfigurationStore store, List<ConfigSourceFile> sources)
       throws IOException {
-    store.parse(sources);
+    var after = store.parse(sources);
     if (!context.requester().hasHostAccess()) {
       var added = HostAccessSettings.added(store.sources(), sources);
       if (!added.isEmpty()) {
         context.requireHostAccess("change '%s'".formatted(String.join("', '", added)));
       }
     }
+    new ConfigurationChecker(context).checkEdit(store.read(), after).forEach(context::warn);
   }
 
   private interface HistoryQuery<T> {
@@ -162,11 +171,15 @@ public record ConfigurationService(ServiceContext context) {
   }
 
   private static List<ConfigError> errors(List<ConfigSourceFile> sources) {
-    // A request is interrupted at its deadline.
-    return switch (new ConfigurationReader().read(sources, Thread.currentThread()::isInterrupted)) {
+    return switch (read(sources)) {
       case ConfigParseResult.Valid _ -> List.of();
       case ConfigParseResult.Invalid(var errors) -> errors;
     };
+  }
+
+  private static ConfigParseResult read(List<ConfigSourceFile> sources) {
+    // A request is interrupted at its deadline.
+    return new ConfigurationReader().read(sources, Thread.currentThread()::isInterrupted);
   }
 
   /// The files with another main one.

@@ -1,25 +1,20 @@
 package io.lumeo.service.local;
 
 import io.lumeo.agent.StateBackupArchive;
-import io.lumeo.agent.runs.IneffectiveSetting;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationHistory.Version;
 import io.lumeo.configuration.ConfigurationReader;
-import io.lumeo.configuration.settings.GrowthSettings;
 import io.lumeo.configuration.settings.PolicySettings;
-import io.lumeo.configuration.settings.VolumeSelector;
 import io.lumeo.configuration.syntax.ConfigError;
 import io.lumeo.policies.RetentionPolicy;
+import io.lumeo.service.config.ConfigurationChecker;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
@@ -87,7 +82,8 @@ public record LocalConfigAndStateService(LocalServiceContext context) {
   /// @param replacedFiles the new paths of the replaced files
   public record StateRestoreResult(String configuration, int files, List<String> replacedFiles) {}
 
-  /// Validates the files, and checks growth rules and trim schedules against their systems.
+  /// Validates the files, and checks policies, growth rules and trim schedules against their
+  /// systems.
   ///
   /// @param errors receives all errors before the first is thrown
   /// @throws IOException if the configuration is unreadable or invalid
@@ -95,7 +91,7 @@ public record LocalConfigAndStateService(LocalServiceContext context) {
     var file = context.file();
     return switch (new ConfigurationReader().read(file.sources())) {
       case ConfigParseResult.Valid(var configuration) -> {
-        requireEffective(configuration);
+        new ConfigurationChecker(context).checkAll(configuration).forEach(context::warn);
         yield ConfigurationSummary.of(file.path(), configuration);
       }
       case ConfigParseResult.Invalid(var found) -> {
@@ -103,40 +99,6 @@ public record LocalConfigAndStateService(LocalServiceContext context) {
         throw file.invalid(found);
       }
     };
-  }
-
-  /// A volume that is not there or not mounted yet, as during setup or boot, is only a warning.
-  private void requireEffective(Configuration configuration) throws StorageException {
-    var hosts =
-        Stream.concat(
-                configuration.growth().stream().map(GrowthSettings::host),
-                configuration.trim().stream()
-                    .flatMap(it -> it.volumes().stream())
-                    .map(VolumeSelector::host))
-            .toList();
-    var inventories = new ArrayList<Inventory>();
-    for (var host : configuration.hosts()) {
-      try {
-        if (hosts.stream().anyMatch(it -> it.matches(host.name()))) {
-          inventories.add(context.open(configuration, host).system().inventory());
-        }
-      } catch (StorageSystemException | IOException e) {
-        context.warn(
-            "cannot check the growth rules and trim schedules of %s: %s"
-                .formatted(host.name(), e.getMessage()));
-      }
-    }
-    var errors = new ArrayList<String>();
-    for (var setting : IneffectiveSetting.in(configuration, inventories)) {
-      if (setting.isPermanent()) {
-        errors.add(setting.message());
-      } else {
-        context.warn(setting.message());
-      }
-    }
-    if (!errors.isEmpty()) {
-      throw new StorageException.InvalidArgument(String.join("; ", errors));
-    }
   }
 
   /// The main file.
@@ -152,6 +114,7 @@ public record LocalConfigAndStateService(LocalServiceContext context) {
   /// @throws IOException if the new configuration is invalid or cannot be written or activated
   public Optional<Version> apply(String reason) throws IOException {
     var store = context.configurationStore("");
+    new ConfigurationChecker(context).checkAll(store.parse(store.sources())).forEach(context::warn);
     return context.dryRun()
         ? store.latestIfSame(store.sources())
         : Optional.of(store.apply(reason));

@@ -3,11 +3,10 @@ package io.lumeo.service.monitoring;
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.monitoring.OnDemandMonitoring;
 import io.lumeo.agent.runs.AutoExtendCandidate;
-import io.lumeo.agent.runs.IneffectiveSetting;
+import io.lumeo.agent.validation.IneffectiveSetting;
 import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.common.BoundedProbes;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.policies.GrowthRule;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.RemedyAction;
@@ -247,9 +246,13 @@ public record DoctorService(ServiceContext context) {
         configuration.stream()
             .flatMap(rules ->
                 AutoExtendCandidate.of(
-                    inventory.system(), inventory, rules.growth(), ForecastSource.none())
+                    inventory.system(),
+                    inventory,
+                    rules.growth(),
+                    rules.policies(),
+                    ForecastSource.none())
                     .stream())
-            .filter(item -> item.rule().mode() == GrowthRule.Mode.MANAGED)
+            .filter(AutoExtendCandidate::isExtendedByLumeo)
             .map(AutoExtendCandidate::uuid)
             .collect(Collectors.toUnmodifiableSet());
     return extended.isEmpty()

@@ -1,6 +1,6 @@
 package io.lumeo.service.policy;
 
-import io.lumeo.agent.runs.IneffectiveSetting;
+import io.lumeo.agent.validation.IneffectiveSetting;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.common.text.UnitFormat;
@@ -11,6 +11,7 @@ import io.lumeo.configuration.settings.GrowthSettings;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.policies.SizeOrPercent;
 import io.lumeo.service.ServiceContext;
+import io.lumeo.service.config.ConfigurationChecker;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
@@ -98,6 +99,7 @@ public record GrowthRuleService(ServiceContext context) {
       var after = store.parse(sources);
       var rule = volumeRules(after).filter(it -> it.name().equals(name)).findFirst().orElseThrow();
       requireEffective(before.configuration(), host, volume, rule, after.growth());
+      new ConfigurationChecker(context).checkEdit(before.configuration(), after);
       store.checkWritable(sources);
       if (!context.dryRun()) {
         store.replace(

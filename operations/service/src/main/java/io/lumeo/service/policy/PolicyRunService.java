@@ -7,12 +7,12 @@ import io.lumeo.agent.backup.UnownedCopies;
 import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.runs.AutoExtendCandidate;
 import io.lumeo.agent.runs.AutoExtendExplanation;
-import io.lumeo.agent.runs.IneffectiveSetting;
 import io.lumeo.agent.runs.JobRunReport;
 import io.lumeo.agent.runs.ManualPolicyRun;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionExplanation;
 import io.lumeo.agent.runs.SnapshotCopyRun;
+import io.lumeo.agent.validation.IneffectiveSetting;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.problem.RemedyAction;
@@ -191,7 +191,12 @@ public record PolicyRunService(ServiceContext context) {
       Configuration configuration, Inventory inventory, ForecastSource forecasts) {
     IneffectiveSetting.in(configuration, List.of(inventory))
         .forEach(it -> context.warn(it.message()));
-    return AutoExtendCandidate.of(inventory.system(), inventory, configuration.growth(), forecasts)
+    return AutoExtendCandidate.of(
+            inventory.system(),
+            inventory,
+            configuration.growth(),
+            configuration.policies(),
+            forecasts)
         .stream()
         .map(item ->
             new GrowthStatus(

@@ -18,6 +18,7 @@ import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ConfigurationStore;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.change.EffectAuthorizer;
+import io.lumeo.service.config.ConfigurationChecker;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
@@ -259,6 +260,9 @@ public record PolicyService(ServiceContext context) {
       var id = edited.policy();
       var after = store.parse(edited.sources());
       new EffectAuthorizer(context).authorize(editor.configuration(), after);
+      new ConfigurationChecker(context)
+          .checkEdit(editor.configuration(), after)
+          .forEach(context::warn);
       var action = "%s policy '%s'".formatted(edited.verb(), id);
       var details =
           after.policyIds().contains(id) ? details(find(after, id), PolicyStatus.NONE) : null;

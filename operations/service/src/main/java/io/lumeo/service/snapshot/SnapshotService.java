@@ -2,6 +2,7 @@ package io.lumeo.service.snapshot;
 
 import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.runs.SnapshotVerificationRun;
+import io.lumeo.policies.SnapshotCowSize;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.ServiceContext;
@@ -9,6 +10,7 @@ import io.lumeo.service.SizeChange;
 import io.lumeo.service.VolumeLookup;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.ChangedExtent;
@@ -50,7 +52,9 @@ public record SnapshotService(ServiceContext context) {
                 new Change.CreateSnapshot(
                     origin.uuid(),
                     name,
-                    one.store(),
+                    one.store() == null && origin.supports(StorageCapability.CLASSIC_SNAPSHOT)
+                        ? new Change.StoreSize.OfOrigin(SnapshotCowSize.DEFAULT_PERCENT)
+                        : one.store(),
                     one.active(),
                     one.readOnly(),
                     new TreeSet<>(one.tags())));

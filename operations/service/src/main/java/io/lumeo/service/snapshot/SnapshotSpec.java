@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param origin the name or UUID of a volume or snapshot
 /// @param name null for a name with the time
-/// @param store the size of a classic snapshot's store, or null
+/// @param store the size of a classic snapshot's store; null for 20 % of an origin that is not thin
 /// @param active whether it gets a device at once
 public record SnapshotSpec(
     String origin,

@@ -1,6 +1,8 @@
-package io.lumeo.agent.runs;
+package io.lumeo.agent.validation;
 
 import io.lumeo.agent.ForecastSource;
+import io.lumeo.agent.runs.AutoExtendCandidate;
+import io.lumeo.agent.runs.VolumeSelection;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.GrowthSettings;
 import io.lumeo.configuration.settings.HostSettings;
@@ -23,7 +25,8 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// A growth rule or trim schedule that acts on nothing. Pure.
+/// A growth rule or trim schedule that acts on nothing, or a policy that cannot keep its promise.
+/// Pure.
 ///
 /// @param setting such as `growth rule 'home'`
 /// @param reason why, and what to do
@@ -31,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 public record IneffectiveSetting(String setting, String reason, boolean isPermanent) {
   private static final Set<String> GROWABLE = Set.of("ext3", "ext4", "xfs", "btrfs");
 
-  /// Checks the settings whose hosts are all among `inventories`.
+  /// Checks the policies on `inventories`, and the other settings whose hosts are all among them.
   public static List<IneffectiveSetting> in(
       Configuration configuration, List<Inventory> inventories) {
     var unseen =
@@ -39,7 +42,7 @@ public record IneffectiveSetting(String setting, String reason, boolean isPerman
             .map(HostSettings::name)
             .filter(host -> inventories.stream().noneMatch(it -> it.system().equals(host)))
             .toList();
-    var found = new ArrayList<IneffectiveSetting>();
+    var found = new ArrayList<>(PolicyFeasibilityCheck.run(configuration, inventories));
     for (var rule : configuration.growth()) {
       if (unseen.stream().noneMatch(rule.host()::matches)) {
         of(rule, configuration.growth(), inventories).ifPresent(found::add);

@@ -1,0 +1,186 @@
+package io.lumeo.agent.runs;
+
+import io.lumeo.agent.JobRunContext;
+import io.lumeo.configuration.settings.PolicySettings;
+import io.lumeo.configuration.settings.SnapshotSettings;
+import io.lumeo.policies.AdmissionDecision;
+import io.lumeo.policies.RetentionCandidate;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.naming.VolumeTags;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/// Chooses the classic snapshots that make way for a new snapshot or a growing store. It changes
+/// nothing.
+///
+/// Invalid snapshots and those in the trash go first. A valid one goes only if its volume keeps the
+/// policy's minimum, which is at least one. So rotation never leaves a volume without a valid
+/// snapshot, even if the next one cannot be created.
+record ClassicSnapshotRotation(JobRunContext context, Inventory inventory) {
+  static final Comparator<Volume> OLDEST_FIRST =
+      Comparator.comparing(volume -> Objects.requireNonNullElse(volume.createdAt(), Instant.MAX));
+
+  /// Returns the policy that created a snapshot, if it is still configured.
+  static Optional<PolicySettings> policyOf(Volume snapshot, List<PolicySettings> policies) {
+    var owner = VolumeSelection.facts(snapshot).owner();
+    return policies.stream().filter(policy -> policy.id().equals(owner)).findFirst();
+  }
+
+  /// Returns a volume's classic snapshots if their policies let all of them be deleted for its
+  /// extension, and otherwise none.
+  static List<Volume> yieldingToGrowth(
+      Inventory inventory, Volume origin, List<PolicySettings> policies) {
+    var snapshots =
+        inventory.snapshotsOf(origin.uuid()).stream().filter(it -> isClassic(it)).toList();
+    Predicate<PolicySettings> yields =
+        policy ->
+            policy.enabled()
+                && policy.snapshot().onOriginGrowth().orElse(null)
+                    == SnapshotSettings.OriginGrowth.DELETE;
+    return snapshots.stream()
+            .allMatch(it -> isUnused(it) && policyOf(it, policies).filter(yields).isPresent())
+        ? snapshots
+        : List.of();
+  }
+
+  /// Ensures that a policy never has more than `perOrigin` + 1 snapshots of a volume, including
+  /// those in the trash. Invalid ones do not count, nor do those that it may not delete.
+  AdmissionDecision checkCount(ResolvedPolicy policy, Volume origin) {
+    var own =
+        deletable(origin.pool())
+            .filter(it -> isOf(policy, it) && origin.uuid().equals(it.origin()) && !isInvalid(it))
+            .toList();
+    var limit = policy.settings().snapshot().perOrigin();
+    if (own.size() <= Math.max(limit, policy.retention().minimum())) {
+      return new AdmissionDecision.Admitted();
+    }
+    var reason =
+        "%s has %d classic snapshots of policy %s, and snapshot.perOrigin is %d"
+            .formatted(origin.name(), own.size(), policy.id(), limit);
+    var expired = uuids(RetentionRun.deletions(context, policy, inventory, List.of()));
+    return Stream.concat(
+            own.stream().filter(it -> VolumeTags.isInTrash(it.tags())),
+            own.stream().filter(it -> expired.contains(it.uuid())))
+        .findFirst()
+        .<AdmissionDecision>map(
+            it -> new AdmissionDecision.DeleteFirst(VolumeSelection.facts(it), reason))
+        .orElse(
+            new AdmissionDecision.Refused(
+                reason + "; none can be deleted now",
+                List.of("check the clock", "raise snapshot.perOrigin")));
+  }
+
+  /// Returns the next snapshot to delete for a new snapshot of `origin`; empty if deleting all that
+  /// may go would not free `missingBytes`. Those that the new one would expire go before others.
+  Optional<Volume> forNewSnapshot(ResolvedPolicy policy, Volume origin, long missingBytes) {
+    var next = RetentionCandidate.planned("new", origin.uuid(), context.now(), policy.id());
+    var expiring = uuids(RetentionRun.deletions(context, policy, inventory, List.of(next)));
+    var order = Comparator.comparing((Volume it) -> !expiring.contains(it.uuid()));
+    var all = new ArrayList<>(dispensable(origin.pool()));
+    all.addAll(aboveMinimum(policy, origin.pool(), order));
+    return all.stream().mapToLong(ClassicSnapshotRotation::storeBytes).sum() < missingBytes
+        ? Optional.empty()
+        : all.stream().findFirst();
+  }
+
+  /// Returns the next snapshot to delete for the growth of a store.
+  ///
+  /// @param isUrgent whether the store is about to overflow; only then may an older valid snapshot
+  ///   of its policy go
+  Optional<Volume> forGrowth(Volume snapshot, boolean isUrgent) {
+    var older =
+        policyOf(snapshot, context.configuration().policies())
+            .filter(policy -> isUrgent && policy.enabled())
+            .map(policy -> aboveMinimum(ResolvedPolicy.of(policy), snapshot.pool(), OLDEST_FIRST))
+            .orElse(List.of())
+            .stream()
+            .filter(it -> OLDEST_FIRST.compare(it, snapshot) < 0);
+    return Stream.concat(dispensable(snapshot.pool()).stream(), older).findFirst();
+  }
+
+  /// The snapshots of active policies that are invalid, or that retention moved to the trash.
+  private List<Volume> dispensable(String group) {
+    return deletable(group)
+        .filter(it -> isInvalid(it) || VolumeTags.isInTrash(it.tags()))
+        .filter(it ->
+            policyOf(it, context.configuration().policies())
+                .filter(PolicySettings::enabled)
+                .isPresent())
+        .toList();
+  }
+
+  /// The valid snapshots that can all go while each volume keeps the policy's minimum.
+  private List<Volume> aboveMinimum(ResolvedPolicy policy, String group, Comparator<Volume> order) {
+    if (context.clockMoved().get().abs().compareTo(policy.retention().clockLimit()) > 0) {
+      return List.of();
+    }
+    var valid =
+        deletable(group)
+            .filter(it -> isOf(policy, it) && !isInvalid(it) && !VolumeTags.isInTrash(it.tags()))
+            .sorted(order)
+            .toList();
+    var left = new HashMap<String, Integer>();
+    valid.forEach(it -> left.merge(String.valueOf(it.origin()), 1, Integer::sum));
+    var chosen = new ArrayList<Volume>();
+    for (var snapshot : valid) {
+      if (left.merge(String.valueOf(snapshot.origin()), -1, Integer::sum)
+          >= policy.retention().minimum()) {
+        chosen.add(snapshot);
+      }
+    }
+    return chosen;
+  }
+
+  /// A group's classic snapshots that nothing protects, oldest first. A valid one that a user moved
+  /// to the trash keeps its time there.
+  private Stream<Volume> deletable(String group) {
+    var now = context.now();
+    var misdated = VolumeSelection.misdatedNewest(inventory);
+    return inventory.volumes().stream()
+        .filter(it -> isClassic(it) && it.pool().equals(group) && isUnused(it))
+        .filter(it -> !context.inspected().contains(it.uuid()) && !misdated.contains(it.uuid()))
+        .filter(it -> it.createdAt() != null && !it.createdAt().isAfter(now))
+        .filter(it ->
+            isInvalid(it)
+                || !VolumeTags.isInTrash(it.tags())
+                || TrashPurger.isOfPolicy(it, context.configuration().trash(), now))
+        .sorted(OLDEST_FIRST);
+  }
+
+  private static boolean isUnused(Volume snapshot) {
+    var facts = VolumeSelection.facts(snapshot);
+    return facts.holds().isEmpty()
+        && Set.of(RetentionCandidate.State.INVALID).containsAll(facts.states());
+  }
+
+  private static boolean isOf(ResolvedPolicy policy, Volume snapshot) {
+    return policy.id().equals(VolumeSelection.facts(snapshot).owner());
+  }
+
+  private static boolean isClassic(Volume volume) {
+    return volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT;
+  }
+
+  private static boolean isInvalid(Volume snapshot) {
+    return snapshot.health().state() == HealthStatus.State.INVALID;
+  }
+
+  /// The space that a classic snapshot takes in its volume group; 0 if it is not reported.
+  static long storeBytes(Volume snapshot) {
+    return snapshot.data() == null ? 0 : snapshot.data().sizeBytes();
+  }
+
+  private static List<String> uuids(List<RetentionCandidate> snapshots) {
+    return snapshots.stream().map(RetentionCandidate::uuid).toList();
+  }
+}

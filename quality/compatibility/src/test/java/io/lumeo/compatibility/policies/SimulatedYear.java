@@ -1,0 +1,309 @@
+package io.lumeo.compatibility.policies;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.agent.AgentFixture;
+import io.lumeo.agent.ForecastSource;
+import io.lumeo.agent.JobRunContext;
+import io.lumeo.agent.process.ClockJumpDetector;
+import io.lumeo.agent.runs.AutoExtendRun;
+import io.lumeo.agent.runs.ResolvedPolicy;
+import io.lumeo.agent.runs.SnapshotScheduler;
+import io.lumeo.agent.runs.TrashPurger;
+import io.lumeo.agent.validation.IneffectiveSetting;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.settings.GrowthSettings;
+import io.lumeo.configuration.settings.SnapshotSettings;
+import io.lumeo.policies.RetentionCalendarPeriod;
+import io.lumeo.policies.RetentionPolicy;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.naming.VolumeTags;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZonedDateTime;
+import java.time.temporal.ChronoUnit;
+import java.time.temporal.IsoFields;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
+
+/// Runs the agent's snapshot, retention, trash and growth rounds for a year of writes, outages and
+/// restarts, and compares the snapshots after each round with a model of the policy's summary.
+final class SimulatedYear {
+  /// The most that is overwritten between two polls. A new store has 6 % above its threshold.
+  static final int MAX_WRITE_PERCENT = 5;
+
+  private static final Duration YEAR = Duration.ofDays(366);
+  private static final Duration MAX_OUTAGE = Duration.ofDays(25);
+
+  private final AgentFixture agent;
+  private final SimulatedStorage storage;
+  private final Random random;
+  private final Configuration configuration;
+  private final ResolvedPolicy policy;
+  private final Instant start;
+
+  /// Whether the volume group may be too small for all snapshots once their stores have grown.
+  private final boolean isTight;
+
+  private StorageSystem system;
+  private ClockJumpDetector clock;
+  private SnapshotScheduler scheduler;
+  private AutoExtendRun growth;
+  private Inventory inventory;
+  private Instant next = Instant.EPOCH;
+  private int runs;
+
+  /// @param agent configured with one policy for the volume `data`
+  SimulatedYear(AgentFixture agent, SimulatedStorage storage, Random random, boolean isTight)
+      throws Exception {
+    this.agent = agent;
+    this.storage = storage;
+    this.random = random;
+    this.isTight = isTight;
+    configuration = agent.state().configuration().get();
+    policy = ResolvedPolicy.of(configuration.policies().getFirst());
+    start = now();
+    startAgent();
+    inventory = system.inventory();
+  }
+
+  private void startAgent() throws Exception {
+    system = storage.open();
+    clock = ClockJumpDetector.open(agent.time, agent.state().database());
+    var context =
+        new JobRunContext(
+            AgentFixture.host(system),
+            agent.state(),
+            ForecastSource.none(),
+            clock::recentJump,
+            Set.of(),
+            () -> false);
+    scheduler = new SnapshotScheduler(context);
+    growth = new AutoExtendRun(context);
+  }
+
+  /// Returns why the configuration is refused; empty if it is accepted.
+  List<String> obstacles() {
+    return IneffectiveSetting.in(configuration, List.of(inventory)).stream()
+        .filter(IneffectiveSetting::isPermanent)
+        .map(IneffectiveSetting::message)
+        .toList();
+  }
+
+  /// Runs the year.
+  ///
+  /// @param maxRuns about the most snapshots to take; longer outages make up the rest of the year
+  void run(int maxRuns) throws Exception {
+    round(false);
+    while (now().isBefore(start.plus(YEAR))) {
+      agent.time.passUntil(next);
+      round(true);
+      work();
+      var behind = Duration.between(now(), start.plus(YEAR.multipliedBy(runs).dividedBy(maxRuns)));
+      if (behind.compareTo(MAX_OUTAGE) > 0) {
+        outage(MAX_OUTAGE);
+      } else if (random.nextInt(40) == 0) {
+        outage(random.nextBoolean() ? Duration.ofMinutes(1) : Duration.ofHours(random.nextInt(96)));
+      }
+    }
+    checkState();
+  }
+
+  /// Most periods are quiet. The agent polls after each write.
+  private void work() throws Exception {
+    var isBusy = random.nextInt(12) == 0;
+    var writes = isBusy ? 4 : 1;
+    var pause = Duration.between(now(), next).dividedBy(writes + 1);
+    for (var i = 0; i < writes; i++) {
+      agent.time.pass(pause);
+      storage.write(isBusy ? MAX_WRITE_PERCENT : 1);
+      storage.fill(50 + (int) Duration.between(start, now()).toDays() / 5);
+      var valid = valid();
+      inventory = system.inventory();
+      if (policy.settings().snapshot().storeMaximum().isEmpty()) {
+        assertThat(valid()).as("no store overflows while the agent runs").isEqualTo(valid);
+      }
+      grow();
+    }
+    if (random.nextInt(4) == 0) {
+      round(false);
+    }
+  }
+
+  /// Stores may overflow, since nothing extends them.
+  private void outage(Duration length) throws Exception {
+    agent.time.pass(length);
+    storage.write(random.nextInt(30));
+    agent.restart();
+    startAgent();
+    inventory = system.inventory();
+    grow();
+    round(false);
+  }
+
+  private void grow() throws Exception {
+    var before = volume();
+    var valid = valid();
+    if (!growth.run(inventory).lines().isEmpty()) {
+      inventory = system.inventory();
+    }
+    var isClassic = before.kind() == Volume.Kind.THICK;
+    if (isClassic && volume().sizeBytes() > before.sizeBytes() && !valid.isEmpty()) {
+      assertThat(policy.settings().snapshot().onOriginGrowth())
+          .contains(SnapshotSettings.OriginGrowth.DELETE);
+      assertThat(valid()).as("a new snapshot replaces those that yielded").hasSize(1);
+    } else if (isTight) {
+      assertThat(valid())
+          .hasSizeGreaterThanOrEqualTo(Math.min(valid.size(), policy.retention().minimum()));
+    } else {
+      assertThat(valid()).isEqualTo(valid);
+    }
+    var fileSystem = volume().fileSystem();
+    var usage = fileSystem == null ? null : fileSystem.usage();
+    if (usage != null
+        && configuration.growth().stream()
+            .anyMatch(rule -> rule.target() instanceof GrowthSettings.VolumeTarget)
+        && !(isClassic
+            && policy.settings().snapshot().onOriginGrowth().orElseThrow()
+                == SnapshotSettings.OriginGrowth.KEEP)) {
+      assertThat(usage.ratio()).as("the volume grows in time").isLessThan(0.81);
+    }
+  }
+
+  private void round(boolean isDue) throws Exception {
+    var known = new TreeSet<>(valid());
+    next = scheduler.round(List.of(policy), inventory);
+    inventory = system.inventory();
+    var valid = valid();
+    var isNew = known.addAll(valid);
+    runs += isNew ? 1 : 0;
+    assertThat(isNew || !isDue)
+        .as("a snapshot at %s: %s", now(), agent.problems().of("host"))
+        .isTrue();
+    var promised = promised(known);
+    var isTrusted = clock.recentJump().isZero();
+    if (isTight && !valid.containsAll(promised)) {
+      assertThat(valid).hasSizeGreaterThanOrEqualTo(policy.retention().minimum());
+      assertThat(obstacles()).as("a shortfall is reported").isNotEmpty();
+    } else if (isNew && isTrusted) {
+      assertThat(valid).as("at %s", now()).containsExactlyElementsOf(promised);
+    } else {
+      assertThat(valid).as("at %s", now()).containsAll(promised);
+    }
+    if (isTrusted) {
+      assertThat(TrashPurger.expired(inventory, now().minusSeconds(1))).isEmpty();
+    }
+    assertThat(inventory.volumes())
+        .filteredOn(it -> it.kind() == Volume.Kind.CLASSIC_SNAPSHOT && it.health().isOk())
+        .hasSizeLessThanOrEqualTo(policy.settings().snapshot().perOrigin() + 1);
+  }
+
+  /// The model of the retention rules.
+  private TreeSet<Instant> promised(TreeSet<Instant> taken) {
+    var rules = policy.retention();
+    var kept = new TreeSet<Instant>();
+    taken.reversed().stream().limit(rules.last()).forEach(kept::add);
+    var within = rules.within();
+    if (within != null) {
+      kept.addAll(taken.tailSet(now().minus(within)));
+    }
+    rules
+        .buckets()
+        .forEach((period, count) -> {
+          var chosen = new LinkedHashMap<Object, Instant>();
+          for (var at : taken.reversed()) {
+            chosen.merge(
+                bucket(period, at.atZone(rules.zone())),
+                at,
+                (newer, older) -> rules.pick() == RetentionPolicy.Pick.NEWEST ? newer : older);
+          }
+          chosen.values().stream().limit(count).forEach(kept::add);
+        });
+    for (var at : taken.reversed()) {
+      if (kept.size() < rules.minimum()) {
+        kept.add(at);
+      }
+    }
+    return kept;
+  }
+
+  private static Object bucket(RetentionCalendarPeriod period, ZonedDateTime time) {
+    return switch (period) {
+      case HOUR -> time.truncatedTo(ChronoUnit.HOURS);
+      case DAY -> time.toLocalDate();
+      case WEEK ->
+          time.get(IsoFields.WEEK_BASED_YEAR) + "/" + time.get(IsoFields.WEEK_OF_WEEK_BASED_YEAR);
+      case MONTH -> time.toLocalDate().withDayOfMonth(1);
+      case QUARTER -> time.getYear() + "/" + time.get(IsoFields.QUARTER_OF_YEAR);
+      case YEAR -> time.getYear();
+    };
+  }
+
+  /// Only the run history and the audit log may grow, and only with the runs.
+  private void checkState() throws Exception {
+    var trash = configuration.trash();
+    agent.time.pass(Duration.ofHours(2));
+    round(false);
+    var inTrash =
+        Math.max(1, trash.thin().toHours()) + policy.retention().maxKept(policy.timetable());
+    assertThat(inventory.volumes())
+        .filteredOn(it -> VolumeTags.isInTrash(it.tags()))
+        .hasSizeLessThanOrEqualTo((int) inTrash);
+    assertThat(valid()).hasSizeLessThanOrEqualTo(policy.retention().maxKept(policy.timetable()));
+    assertThat(system.unfinishedPlans()).isEmpty();
+    assertThat(agent.runs().inProgress("host")).isEmpty();
+    assertThat(agent.recorder().open("host")).isEmpty();
+    assertThat(agent.problems().of("host"))
+        .hasSizeLessThanOrEqualTo(policy.settings().snapshot().perOrigin() + 1)
+        .extracting(Problem::code)
+        .doesNotContain(ProblemCode.SNAPSHOT_RUN_FAILED, ProblemCode.SNAPSHOT_CLEAN_UP_FAILED);
+    assertThat(rows("run")).isLessThanOrEqualTo(3L * runs);
+    assertThat(rows("audit_record")).isLessThanOrEqualTo(25L * runs);
+    assertThat(rows("ledger_holder")).isZero();
+    try (var files = Files.walk(storage.state())) {
+      assertThat(files.filter(Files::isRegularFile)).hasSizeLessThan(10);
+    }
+    try (var files = Files.walk(storage.directory)) {
+      assertThat(files.filter(file -> file.getFileName().toString().contains("catalog")))
+          .allSatisfy(file -> assertThat(Files.size(file)).isLessThan(256 << 10));
+    }
+  }
+
+  private long rows(String table) {
+    return agent
+        .state()
+        .database()
+        .read(handle -> handle.select("SELECT count(*) FROM " + table).mapTo(Long.class).one());
+  }
+
+  /// The creation times of the snapshots that can be restored, outside the trash.
+  private List<Instant> valid() {
+    return inventory.volumes().stream()
+        .filter(it -> it.isSnapshot() && !VolumeTags.isInTrash(it.tags()))
+        .filter(it -> it.health().state() != HealthStatus.State.INVALID)
+        .map(it -> Objects.requireNonNull(it.createdAt()))
+        .sorted()
+        .toList();
+  }
+
+  private Volume volume() {
+    return inventory.volumes().stream()
+        .filter(it -> it.name().equals("data"))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private Instant now() {
+    return agent.time.instant();
+  }
+}

@@ -1,0 +1,108 @@
+package io.lumeo.compatibility.policies;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.agent.AgentFixture;
+import io.lumeo.testing.SeededTest;
+import io.lumeo.testing.TestRepetitions;
+import io.lumeo.testing.TmpfsTempDirFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/// Every configuration that is accepted runs for a [SimulatedYear], on every kind of storage.
+@Tag("agent")
+@Tag("policies")
+class SimulatedYearIT {
+  /// The runs of a year outside the tests of defaults. `-Druns=9000` leaves no hourly run out.
+  private static final int RUNS = Integer.getInteger("runs", TestRepetitions.of(30, 200));
+
+  @TempDir(factory = TmpfsTempDirFactory.class)
+  Path directory;
+
+  @ParameterizedTest
+  @EnumSource
+  void defaultDailyPolicyKeepsSevenSnapshots(SimulatedStorage.Kind kind) throws Exception {
+    var runs =
+        kind == SimulatedStorage.Kind.LINEAR_LVM
+            ? 400
+            : Math.max(RUNS, TestRepetitions.of(60, 400));
+    assertThat(run(kind, PolicyExamples.added("@daily", null), new Random(1), runs)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void examplesOfTheManualRunOrAreRefusedWithAWayOut(SimulatedStorage.Kind kind) throws Exception {
+    var examples = List.copyOf(PolicyExamples.ofManual());
+    assertThat(examples).hasSizeGreaterThan(8);
+    // Starting a cluster takes seconds.
+    var count =
+        kind == SimulatedStorage.Kind.CLUSTER
+            ? Math.min(examples.size(), Integer.getInteger("examples", TestRepetitions.of(1, 100)))
+            : examples.size();
+    for (var example : examples.subList(0, count)) {
+      assertThat(run(kind, example, new Random(2), RUNS))
+          .as(example)
+          .allMatch(reason ->
+              reason.contains("set snapshot.kind to 'auto'")
+                  || (kind == SimulatedStorage.Kind.LINEAR_LVM
+                      && reason.contains("raise snapshot.perOrigin")));
+    }
+  }
+
+  @SeededTest(seeds = 6, nightly = 40)
+  void generatedConfigurationRunsOnLinearLvm(Random random) throws Exception {
+    runGenerated(SimulatedStorage.Kind.LINEAR_LVM, random);
+  }
+
+  @SeededTest(seeds = 3, nightly = 20)
+  void generatedConfigurationRunsOnThinStorage(Random random) throws Exception {
+    var kinds = SimulatedStorage.Kind.values();
+    runGenerated(kinds[1 + random.nextInt(kinds.length - 1)], random);
+  }
+
+  /// The group holds nine stores at their initial size, and three that have grown.
+  @SeededTest(seeds = 1, nightly = 10)
+  void rotationContinuesInAGroupThatGrownStoresFill(Random random) throws Exception {
+    try (var agent = new AgentFixture(directory);
+        var storage =
+            new SimulatedStorage.Lvm(
+                directory, agent.time, false, 3 * SimulatedStorage.Lvm.EXTENTS)) {
+      agent.configure(PolicyExamples.added("@daily", null));
+      var year = new SimulatedYear(agent, storage, random, true);
+      assertThat(year.obstacles()).isEmpty();
+      year.run(Math.max(RUNS, 100));
+    }
+  }
+
+  private void runGenerated(SimulatedStorage.Kind kind, Random random) throws Exception {
+    var attempts = 0;
+    while (!run(kind, PolicyExamples.generated(random), random, RUNS).isEmpty()) {
+      assertThat(++attempts).as("refused configurations").isLessThan(50);
+    }
+  }
+
+  /// Returns why the configuration is refused, or runs it.
+  private List<String> run(
+      SimulatedStorage.Kind kind, String configuration, Random random, int runs) throws Exception {
+    var own = Files.createTempDirectory(directory, "");
+    try (var agent = new AgentFixture(own);
+        var storage = kind.create(own, agent.time)) {
+      agent.configure(configuration);
+      var year = new SimulatedYear(agent, storage, random, false);
+      var obstacles = year.obstacles();
+      if (obstacles.isEmpty()) {
+        year.run(runs);
+      }
+      return obstacles;
+    } catch (AssertionError failure) {
+      throw new AssertionError(
+          "%s on %s with%n%s".formatted(failure.getMessage(), kind, configuration), failure);
+    }
+  }
+}
