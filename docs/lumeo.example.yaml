@@ -88,7 +88,7 @@ policies:
         maximumAge: 2d               # alert if the newest copy is older
     pingFile: /etc/lumeo/databases.ping
 
-  - id: homes
+  - id: homes                        # a thin volume
     volumes:
       - pool: vg0
         name: home
@@ -118,9 +118,10 @@ policies:
       minKeep: 1
     snapshot:
       kind: classic
-      store: 20%
+      store: 20%                     # at first; it grows as it fills
       storeMaximum: 50%
-      perOrigin: 2
+      perOrigin: 2                   # the most that retention may keep (default: 7)
+      onOriginGrowth: keep           # or delete, if a growth rule must be able to extend the volume
 
 # Auto-extend rules. The first rule that matches an object applies.
 growth:
@@ -145,7 +146,7 @@ growth:
     threshold: 85%
     step: 10GiB
     maximum: 500GiB
-  - name: snapshot-stores            # LVM auto-extends these; Lumeo monitors them
+  - name: snapshot-stores            # LVM auto-extends these, if lvm.conf enables that
     store: "*/*-snap*"
     mode: delegate
     threshold: 70%

@@ -809,6 +809,17 @@ export const en = {
       deletedVolumeDays: 'Days for deleted volumes (0: no limit)',
       minKeep: 'Keep at least',
     },
+    classic: {
+      title: 'Classic LVM snapshots',
+      cost: (volumes: string, kept: number, writes: number): string =>
+        `${volumes}: with ${kept} of them, the first write to a block after a snapshot takes up to ${writes} writes. A thin volume avoids this.`,
+      perOrigin: 'Maximum per volume',
+      perOriginHint: 'snapshot.perOrigin. Each classic snapshot slows writes.',
+      onOriginGrowth: 'When the volume must grow',
+      onOriginGrowthHint: 'snapshot.onOriginGrowth. LVM cannot extend an active volume that has classic snapshots.',
+      delete: 'Delete the snapshots, then take a new one',
+      keep: 'Do not extend the volume',
+    },
     discard: 'Discard changes',
     nextTen: 'Next ten runs',
     calendar: 'Retention preview',

@@ -129,8 +129,31 @@ function Actions({ policy }: { policy: Policy }) {
   );
 }
 
+type ClassicSettings = Pick<Policy, 'perOrigin' | 'onOriginGrowth'>;
+
+/** The settings that only the classic snapshots of LVM have. */
+function ClassicFields({ value, onChange }: { value: ClassicSettings; onChange: (changed: Partial<ClassicSettings>) => void }) {
+  const { t } = useMessages();
+  const { classic } = t.policies;
+  return (
+    <>
+      <TextField label={classic.perOrigin} hint={classic.perOriginHint} type="number" min={1} value={String(value.perOrigin)} onChange={(count) => onChange({ perOrigin: Number(count) })} />
+      <Choice<string>
+        label={classic.onOriginGrowth}
+        hint={classic.onOriginGrowthHint}
+        value={value.onOriginGrowth ?? ''}
+        onChange={(chosen) => onChange({ onOriginGrowth: chosen === 'delete' ? 'delete' : 'keep' })}
+        of={[
+          ['delete', classic.delete],
+          ['keep', classic.keep],
+        ]}
+      />
+    </>
+  );
+}
+
 /** The form state: the server's values overlaid with unsaved edits. */
-interface Draft {
+interface Draft extends ClassicSettings {
   schedule: string;
   zone: string;
   retention: Retention;
@@ -146,6 +169,8 @@ function Edited({ policy }: { policy: Policy }) {
   const isChanged =
     draft.schedule !== policy.schedule ||
     draft.zone !== policy.zone ||
+    draft.perOrigin !== policy.perOrigin ||
+    draft.onOriginGrowth !== policy.onOriginGrowth ||
     BUCKETS.some((bucket) => draft.retention[bucket] !== policy.retention[bucket]);
   const discard = (): void => {
     setEdited({});
@@ -162,6 +187,11 @@ function Edited({ policy }: { policy: Policy }) {
           <Fact name={t.policies.last}>
             <LastRun policy={policy} />
           </Fact>
+          {policy.classicSnapshots && (
+            <Fact name={t.policies.classic.title}>
+              {t.policies.classic.cost(policy.classicSnapshots.volumes.join(', '), policy.classicSnapshots.kept, policy.classicSnapshots.writes)}
+            </Fact>
+          )}
           {policy.copies.length > 0 && (
             <Fact name={t.policies.copies}>
               <ul>
@@ -199,6 +229,7 @@ function Edited({ policy }: { policy: Policy }) {
               />
             ))}
           </div>
+          {policy.classicSnapshots && <ClassicFields value={draft} onChange={(changed) => setEdited({ ...edited, ...changed })} />}
         </fieldset>
         {isChanged && (
           <div className="actions">
@@ -335,6 +366,8 @@ function ScheduleField({ value, onChange }: { value: string; onChange: (schedule
 /** The default retention: hourly snapshots for a day, daily for a week, weekly for a month. */
 const USUALLY_KEPT: Record<string, string> = { '@hourly': '24', '@daily': '7', '@weekly': '4' };
 
+const DEFAULT_CLASSIC: ClassicSettings = { perOrigin: 7, onOriginGrowth: null };
+
 /** @param volume the policy's volume; if omitted, the dialog asks for one */
 export function CreatePolicy({ volume, onClose }: Closing & { volume?: Located<Volume> }) {
   const { t } = useMessages();
@@ -345,10 +378,11 @@ export function CreatePolicy({ volume, onClose }: Closing & { volume?: Located<V
   const [typed, setKeep] = useState<string | null>(null);
   const repositories = useResource<Repository[]>('/repositories').data?.filter(({ named }) => named) ?? [];
   const [backup, setBackup] = useState('');
+  const [classic, setClassic] = useState<Partial<ClassicSettings>>({});
   const system = chosen ?? systems[0]?.name ?? '';
   const keep = typed ?? USUALLY_KEPT[schedule] ?? '7';
   const make = async (): Promise<void> => {
-    const { id } = await change<Policy>('POST', '/policies', { system, volumes: [pattern], schedule, keep: Number(keep), backups: backup === '' ? [] : [backup] });
+    const { id } = await change<Policy>('POST', '/policies', { system, volumes: [pattern], schedule, keep: Number(keep), backups: backup === '' ? [] : [backup], ...classic });
     await refresh('/policies');
     go(to('policies', id));
   };
@@ -360,6 +394,12 @@ export function CreatePolicy({ volume, onClose }: Closing & { volume?: Located<V
       <TextField label={t.policies.buckets.last} hint={t.policies.keepHint} value={keep} onChange={setKeep} />
       {repositories.length > 0 && (
         <Choice label={t.backups.backUpTo} value={backup} onChange={setBackup} of={[['', t.none], ...repositories.map(({ name }): [string, string] => [name, name])]} />
+      )}
+      {(!volume || volume.capabilities.includes('classic-snapshot')) && (
+        <details open={volume !== undefined}>
+          <summary>{t.policies.classic.title}</summary>
+          <ClassicFields value={{ ...DEFAULT_CLASSIC, ...classic }} onChange={(changed) => setClassic({ ...classic, ...changed })} />
+        </details>
       )}
     </Dialog>
   );

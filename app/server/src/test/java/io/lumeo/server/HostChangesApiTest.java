@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.common.json.Json;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.environment.HostConnector;
@@ -132,6 +133,27 @@ class HostChangesApiTest {
             .map(step -> String.valueOf(object(step).get("title")))
             .map(title -> title.replaceAll("\\d{8}T\\d{6}Z|lumeo-trash-\\w+", "…"))
             .toList();
+  }
+
+  @Test
+  void policyThatCannotRunIsRefusedByEveryRoute() throws Exception {
+    var add =
+        "{\"system\": \"db1\", \"volumes\": [\"vg/data\"], \"schedule\": \"@yearly\", \"keep\": 9%s}";
+    api.refused(400, "raise snapshot.perOrigin", "POST", "/policies", add.formatted(""));
+    var added = api.ask("POST", "/policies", add.formatted(", \"perOrigin\": 9"));
+    assertThat(object(added.get("classicSnapshots")).get("writes")).hasToString("10");
+    api.refused(400, "perOrigin is 8", "PATCH", "/policies/data", "{\"perOrigin\": 8}");
+
+    var text =
+        api.ask("GET", "/configuration", "").get("text")
+            + "growth: [{name: g, volume: vg/data, threshold: 99%}]\n";
+    var body = Json.writeString(Map.of("text", text));
+    assertThat(api.send("POST", "/configuration/check", body).body())
+        .contains("snapshot.onOriginGrowth");
+    api.refused(400, "snapshot.onOriginGrowth", "PUT", "/configuration", body);
+    assertThat(api.ask("PATCH", "/policies/data", "{\"onOriginGrowth\": \"delete\"}"))
+        .containsEntry("onOriginGrowth", "delete");
+    api.ask("PUT", "/configuration", body);
   }
 
   // --- a host's volumes

@@ -163,7 +163,7 @@ class ConfigurationReaderTest {
                 Optional.of(new SizeOrPercent.Percent(20)),
                 Optional.of(new SizeOrPercent.Percent(50)),
                 2,
-                Optional.empty(),
+                Optional.of(SnapshotSettings.OriginGrowth.KEEP),
                 false,
                 true));
     assertThat(read.trash()).isEqualTo(TrashSettings.defaults());

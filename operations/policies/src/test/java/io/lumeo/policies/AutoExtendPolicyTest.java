@@ -212,10 +212,7 @@ class AutoExtendPolicyTest {
     assertThat(grow(decide(store)).toBytes()).isEqualTo(11 * GIB);
     assertThat(decide(store.limit(10 * GIB)))
         .isEqualTo(
-            new Blocked(
-                0,
-                "vg0/web-nightly is 80 % full, at or over 80 %, and is at its maximum of 10 GiB",
-                List.of("delete the snapshot before it is lost, or take a newer one")));
+            new NoAction("vg0/web-nightly can hold all of its origin, so it cannot overflow"));
     assertThat(decide(store.health(new HealthStatus(HealthStatus.State.INVALID, "it overflowed"))))
         .isEqualTo(
             new NoAction("vg0/web-nightly has overflowed; extending it would not recover it"));

@@ -213,7 +213,7 @@ class RetentionPlannerTest {
     assertThat(RetentionPlanner.reasonToStop(full, policy, "web"))
         .isEqualTo(
             "policy nightly has 30 snapshots of volume web and its limit is 30; find out"
-                + " why they are not deleted, or raise the limit");
+                + " why they are not deleted, or raise retention.limit");
     assertThat(RetentionPlanner.reasonToStop(full, policy, "db")).isNull();
   }
 

@@ -127,6 +127,30 @@ class PolicyEditingTest {
   }
 
   @Test
+  void classicSnapshotsStateTheirCostAndWhatCannotRunIsRefused() throws IOException {
+    lumeo.environment.remove("LUMEO_DIR");
+    var file = directory.resolve("lumeo.yaml");
+    var main =
+        "state: %1$s/state\naudit: {file: %1$s/audit.jsonl}\nhosts: [{name: here, kind: lvm}]\n"
+            .formatted(directory);
+    Files.writeString(file, main);
+
+    lumeo.fails(2, "raise snapshot.perOrigin (--per-origin)", "policy add vg/data --hourly");
+    assertThat(lumeo.ok("policy add vg/data --daily")).contains("the last 7", "up to 8 writes");
+    lumeo.fails(2, "--on-origin-growth", "volume set vg/data --auto-extend");
+    lumeo.ok("policy set data --on-origin-growth delete --keep 9 --per-origin 9");
+    lumeo.ok("volume set vg/data --auto-extend");
+    assertThat(lumeo.ok("snapshot create vg/logs@manual --dry-run")).contains("-l 11");
+
+    Files.writeString(
+        file, main + "policies: [{id: logs, volumes: [{name: logs}], schedule: '@daily'}]\n");
+    lumeo.fails(2, "7 daily, 4 weekly, 12 monthly", "config check");
+    lumeo.fails(2, "snapshot.perOrigin is 7", "config apply");
+    lumeo.ok("policy pause logs");
+    lumeo.fails(2, "snapshot.perOrigin is 7", "policy resume logs");
+  }
+
+  @Test
   void aFileThatTheEditHasNotSeenIsNotRemoved() throws IOException {
     var other = Files.createDirectory(pool.resolve("conf.d")).resolve("other.yaml");
     Files.writeString(other, "policies: [{id: all, volumes: [{name: x}], schedule: '@daily'}]\n");

@@ -168,7 +168,7 @@ public record AutoExtendCandidate(
 
   /// Whether half of the space above the threshold of a file system or store is used. A burst can
   /// fill them before its rate is known, so this ends the cool-down.
-  boolean isUrgent() {
+  private boolean isUrgent() {
     return (growsFileSystem() || facts.target() == AutoExtendTargetKind.SNAPSHOT_STORE)
         && facts.usage().ratio() >= (100 + rule.thresholdPercent()) / 200.0;
   }
@@ -188,6 +188,20 @@ public record AutoExtendCandidate(
         facts.autoExtend(),
         facts.health(),
         facts.obstacle());
+  }
+
+  /// Whether a decision leaves the object above its threshold only for lack of free space.
+  boolean lacksSpace(AutoExtendDecision decision) {
+    if (decision instanceof AutoExtendDecision.Grow grow) {
+      var ample =
+          new AutoExtendInputs.BackingSpace(
+              0, NO_LIMIT_BYTES, facts.backingSpace().unitBytes(), 1, 0, List.of());
+      return facts.usage().usedBytes() * 100.0 >= (double) grow.toBytes() * rule.thresholdPercent()
+          && AutoExtendPolicy.decide(with(facts.usage(), ample, null), rule, Instant.EPOCH)
+              instanceof AutoExtendDecision.Grow wanted
+          && wanted.toBytes() > grow.toBytes();
+    }
+    return decision instanceof AutoExtendDecision.Blocked blocked && blocked.missingBytes() > 0;
   }
 
   /// The change that makes it `toBytes` large.

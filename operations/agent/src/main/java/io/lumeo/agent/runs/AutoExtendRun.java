@@ -159,28 +159,25 @@ public final class AutoExtendRun {
           item.settings().spareDevices().isEmpty()
               ? found.get().withHistoryAndSpares(lastGrownAt, List.of()).decide(now)
               : spares.decide(found.get(), current, lastGrownAt, now);
-      if (decision instanceof AutoExtendDecision.Blocked blocked
-          && blocked.missingBytes() > 0
-          && freeSpaceForStore(found.get(), current, blocked)) {
-        if (!context.isDry()) {
-          run(item, inventory);
-        }
-      } else {
+      if (!freeSpaceForStore(found.get(), current, decision)) {
         execute(found.get(), decision);
+      } else if (!context.isDry()) {
+        run(item, inventory);
       }
     }
   }
 
   /// Deletes one snapshot, if [ClassicSnapshotRotation] offers any, so that a store can grow.
   private boolean freeSpaceForStore(
-      AutoExtendCandidate item, Inventory inventory, AutoExtendDecision.Blocked blocked)
+      AutoExtendCandidate item, Inventory inventory, AutoExtendDecision decision)
       throws IOException {
-    if (item.facts().target() != AutoExtendTargetKind.SNAPSHOT_STORE) {
+    if (item.facts().target() != AutoExtendTargetKind.SNAPSHOT_STORE
+        || !item.lacksSpace(decision)) {
       return false;
     }
     var store = inventory.volume(item.uuid()).orElseThrow();
-    var other = new ClassicSnapshotRotation(context, inventory).forGrowth(store, item.isUrgent());
-    return other.isPresent() && delete(item, other.get(), blocked.reason());
+    var other = new ClassicSnapshotRotation(context, inventory).forGrowth(store);
+    return other.isPresent() && delete(item, other.get(), decision.reason());
   }
 
   private boolean delete(AutoExtendCandidate item, Volume snapshot, String reason)

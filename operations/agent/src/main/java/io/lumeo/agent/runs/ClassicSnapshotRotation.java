@@ -93,14 +93,12 @@ record ClassicSnapshotRotation(JobRunContext context, Inventory inventory) {
         : all.stream().findFirst();
   }
 
-  /// Returns the next snapshot to delete for the growth of a store.
-  ///
-  /// @param isUrgent whether the store is about to overflow; only then may an older valid snapshot
-  ///   of its policy go
-  Optional<Volume> forGrowth(Volume snapshot, boolean isUrgent) {
+  /// Returns the next snapshot to delete for the growth of a store. Of the valid ones, only older
+  /// snapshots of its policy may go.
+  Optional<Volume> forGrowth(Volume snapshot) {
     var older =
         policyOf(snapshot, context.configuration().policies())
-            .filter(policy -> isUrgent && policy.enabled())
+            .filter(PolicySettings::enabled)
             .map(policy -> aboveMinimum(ResolvedPolicy.of(policy), snapshot.pool(), OLDEST_FIRST))
             .orElse(List.of())
             .stream()

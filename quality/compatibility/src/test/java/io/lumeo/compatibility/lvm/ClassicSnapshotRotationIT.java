@@ -54,10 +54,11 @@ class ClassicSnapshotRotationIT {
           .contains("snapshot.perOrigin is 7");
       assertThat(shell.run("lumeo policy add vg/x --daily --keep 7", "the policy"))
           .contains("keeps the last 7", "up to 8 writes");
-      assertThat(shell.run("! lumeo volume autogrow vg/x", "the conflict"))
+      assertThat(shell.run("! lumeo volume set vg/x --auto-extend", "the conflict"))
           .contains("--on-origin-growth");
       shell.run(
-          "lumeo policy set x --on-origin-growth delete\nlumeo volume autogrow vg/x", "the choice");
+          "lumeo policy set x --on-origin-growth delete\nlumeo volume set vg/x --auto-extend",
+          "the choice");
 
       var files = new StringBuilder();
       try (var written = Files.list(directory.resolve("conf.d"))) {

@@ -61,7 +61,7 @@ abstract class SimulatedStorage implements Closeable {
     }
   }
 
-  final Path directory;
+  private final Path directory;
   final InstantSource clock;
 
   SimulatedStorage(Path directory, InstantSource clock) {
@@ -81,6 +81,11 @@ abstract class SimulatedStorage implements Closeable {
 
   @Override
   public void close() throws IOException {}
+
+  /// The size of the catalog file; 0 if the storage has none.
+  long catalogBytes() throws IOException {
+    return 0;
+  }
 
   /// The driver's journals and locks.
   final Path state() {
@@ -180,6 +185,11 @@ abstract class SimulatedStorage implements Closeable {
       try (var device = volumes.open("data")) {
         device.writeThrough(0, block(percent));
       }
+    }
+
+    @Override
+    long catalogBytes() throws IOException {
+      return Files.size(volumes.files().catalog());
     }
 
     @Override

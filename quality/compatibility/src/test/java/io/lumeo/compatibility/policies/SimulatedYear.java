@@ -72,6 +72,7 @@ final class SimulatedYear {
     this.isTight = isTight;
     configuration = agent.state().configuration().get();
     policy = ResolvedPolicy.of(configuration.policies().getFirst());
+    agent.time.pass(Duration.ofMinutes(20)); // no run is scheduled or delayed by jitter now
     start = now();
     startAgent();
     inventory = system.inventory();
@@ -130,7 +131,11 @@ final class SimulatedYear {
       storage.fill(50 + (int) Duration.between(start, now()).toDays() / 5);
       var valid = valid();
       inventory = system.inventory();
-      if (policy.settings().snapshot().storeMaximum().isEmpty()) {
+      if (isTight) {
+        assertThat(valid())
+            .as("the newest store does not overflow")
+            .containsAll(valid.reversed().stream().limit(1).toList());
+      } else if (policy.settings().snapshot().storeMaximum().isEmpty()) {
         assertThat(valid()).as("no store overflows while the agent runs").isEqualTo(valid);
       }
       grow();
@@ -270,13 +275,12 @@ final class SimulatedYear {
     assertThat(rows("run")).isLessThanOrEqualTo(3L * runs);
     assertThat(rows("audit_record")).isLessThanOrEqualTo(25L * runs);
     assertThat(rows("ledger_holder")).isZero();
-    try (var files = Files.walk(storage.state())) {
-      assertThat(files.filter(Files::isRegularFile)).hasSizeLessThan(10);
+    try (var files = Files.walk(Files.createDirectories(storage.state()))) {
+      assertThat(files.filter(Files::isRegularFile).count())
+          .as("the last 200 plans, and locks")
+          .isLessThan(210);
     }
-    try (var files = Files.walk(storage.directory)) {
-      assertThat(files.filter(file -> file.getFileName().toString().contains("catalog")))
-          .allSatisfy(file -> assertThat(Files.size(file)).isLessThan(256 << 10));
-    }
+    assertThat(storage.catalogBytes()).isLessThan(256 << 10);
   }
 
   private long rows(String table) {

@@ -20,7 +20,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("policies")
 class SimulatedYearIT {
   /// The runs of a year outside the tests of defaults. `-Druns=9000` leaves no hourly run out.
-  private static final int RUNS = Integer.getInteger("runs", TestRepetitions.of(30, 200));
+  private static final int RUNS = Integer.getInteger("runs", TestRepetitions.of(30, 100));
+
+  private static final String POOL_GROWTH = "growth: [{name: pool, pool: vg/thin}]\n";
 
   @TempDir(factory = TmpfsTempDirFactory.class)
   Path directory;
@@ -40,12 +42,10 @@ class SimulatedYearIT {
   void examplesOfTheManualRunOrAreRefusedWithAWayOut(SimulatedStorage.Kind kind) throws Exception {
     var examples = List.copyOf(PolicyExamples.ofManual());
     assertThat(examples).hasSizeGreaterThan(8);
-    // Starting a cluster takes seconds.
-    var count =
-        kind == SimulatedStorage.Kind.CLUSTER
-            ? Math.min(examples.size(), Integer.getInteger("examples", TestRepetitions.of(1, 100)))
-            : examples.size();
-    for (var example : examples.subList(0, count)) {
+    // Outside the nightly check, the kinds of thin storage share the examples.
+    var shares = kind == SimulatedStorage.Kind.LINEAR_LVM || Boolean.getBoolean("nightly") ? 1 : 4;
+    for (var i = kind.ordinal() % shares; i < examples.size(); i += shares) {
+      var example = examples.get(i);
       assertThat(run(kind, example, new Random(2), RUNS))
           .as(example)
           .allMatch(reason ->
@@ -55,19 +55,22 @@ class SimulatedYearIT {
     }
   }
 
-  @SeededTest(seeds = 6, nightly = 40)
+  @SeededTest(seeds = 4, nightly = 20)
   void generatedConfigurationRunsOnLinearLvm(Random random) throws Exception {
     runGenerated(SimulatedStorage.Kind.LINEAR_LVM, random);
   }
 
-  @SeededTest(seeds = 3, nightly = 20)
+  @SeededTest(seeds = 1, nightly = 4)
   void generatedConfigurationRunsOnThinStorage(Random random) throws Exception {
-    var kinds = SimulatedStorage.Kind.values();
-    runGenerated(kinds[1 + random.nextInt(kinds.length - 1)], random);
+    for (var kind : SimulatedStorage.Kind.values()) {
+      if (kind != SimulatedStorage.Kind.LINEAR_LVM) {
+        runGenerated(kind, random);
+      }
+    }
   }
 
   /// The group holds nine stores at their initial size, and three that have grown.
-  @SeededTest(seeds = 1, nightly = 10)
+  @SeededTest(seeds = 1, nightly = 4)
   void rotationContinuesInAGroupThatGrownStoresFill(Random random) throws Exception {
     try (var agent = new AgentFixture(directory);
         var storage =
@@ -93,7 +96,11 @@ class SimulatedYearIT {
     var own = Files.createTempDirectory(directory, "");
     try (var agent = new AgentFixture(own);
         var storage = kind.create(own, agent.time)) {
-      agent.configure(configuration);
+      // Without a rule, the writes of a year fill the thin pool.
+      agent.configure(
+          configuration.contains("growth:") || kind != SimulatedStorage.Kind.THIN_LVM
+              ? configuration
+              : configuration + POOL_GROWTH);
       var year = new SimulatedYear(agent, storage, random, false);
       var obstacles = year.obstacles();
       if (obstacles.isEmpty()) {

@@ -1,0 +1,239 @@
+package io.lumeo.agent.runs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.agent.AgentFixture;
+import io.lumeo.agent.JobRunRecord;
+import io.lumeo.agent.validation.IneffectiveSetting;
+import io.lumeo.audit.AuditResult;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.testing.InMemoryStorageSystem;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A daily policy on a linear volume of 10 GiB, whose stores start at 2 GiB.
+class ClassicSnapshotRotationTest {
+  private static final long GIB = AgentFixture.GIB;
+  private static final String GROWTH = "growth: [{name: g, volume: vg0/x}]\n";
+
+  @TempDir Path directory;
+  private AgentFixture fixture;
+  private InMemoryStorageSystem system;
+  private String origin;
+  private Configuration configuration;
+
+  @BeforeEach
+  void open() throws IOException {
+    fixture = new AgentFixture(directory);
+    createGroup(100);
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    fixture.close();
+  }
+
+  private void createGroup(int gib) {
+    system = new InMemoryStorageSystem("host", fixture.time).group("vg0", gib * GIB);
+    origin = system.thickVolume("vg0", "x", 10 * GIB);
+  }
+
+  private static String policy(String id, int keep, String keys) {
+    return "  - {id: %s, volumes: [{name: x}], schedule: '@daily', retention: {last: %d, minKeep: %d, daily: 0, weekly: 0, monthly: 0}%s}\n"
+        .formatted(id, keep, Math.min(2, keep), keys.isEmpty() ? "" : ", " + keys);
+  }
+
+  private void configure(int keep, String keys, String sections) throws Exception {
+    configuration = fixture.configure("policies:\n" + policy("p", keep, keys) + sections);
+    round();
+  }
+
+  private void round() throws Exception {
+    new SnapshotScheduler(fixture.on(AgentFixture.host(system)))
+        .round(configuration.policies().stream().map(ResolvedPolicy::of).toList());
+  }
+
+  private void days(int count) throws Exception {
+    for (var day = 0; day < count; day++) {
+      fixture.time.pass(Duration.ofDays(1));
+      round();
+    }
+  }
+
+  private JobRunReport grow() throws Exception {
+    return new AutoExtendRun(fixture.on(AgentFixture.host(system))).run(system.inventory());
+  }
+
+  private List<Volume> valid() {
+    return VolumeSelection.snapshotVolumes(system.contents())
+        .filter(it -> it.health().isOk())
+        .toList();
+  }
+
+  private List<String> obstacles(String sections) {
+    return IneffectiveSetting.in(fixture.configure(sections), List.of(system.contents())).stream()
+        .map(IneffectiveSetting::message)
+        .toList();
+  }
+
+  private void apply(Change change) throws StorageSystemException {
+    system.apply(system.plan(change), ProgressMonitor.none());
+  }
+
+  @Test
+  void trashNeitherBlocksRunsNorAccumulates() throws Exception {
+    configure(2, "snapshot: {perOrigin: 2}", "trash: {classic: 30d}\n");
+    days(10);
+
+    assertThat(fixture.results("snapshot.create")).hasSize(10).containsOnly(AuditResult.DONE);
+    assertThat(valid()).hasSize(2);
+    assertThat(system.contents().snapshotsOf(origin)).hasSize(3);
+  }
+
+  @Test
+  void invalidSnapshotsCountAgainstNoLimitAndGiveUpTheirSpace() throws Exception {
+    createGroup(16);
+    configuration =
+        fixture.configure(
+            "policies: [{id: p, volumes: [{name: x}], schedule: '@daily', snapshot: {perOrigin: 1}, retention: {last: 1, minKeep: 1, limit: 2, daily: 0, weekly: 0, monthly: 0}}]\ntrash: {classic: 30d}\n");
+    round();
+    days(2);
+    system.write(origin, 3 * GIB);
+    assertThat(valid()).isEmpty();
+    days(1);
+
+    assertThat(fixture.results("snapshot.create")).hasSize(3).containsOnly(AuditResult.DONE);
+    assertThat(valid()).hasSize(1);
+  }
+
+  @Test
+  void theLastValidSnapshotIsNotDeletedForItsSuccessor() throws Exception {
+    createGroup(13);
+    configure(1, "", "");
+    days(1);
+    var only = valid();
+    days(1);
+
+    assertThat(valid()).hasSize(1).isEqualTo(only);
+    assertThat(fixture.records("snapshot.create").getLast().entry().reason())
+        .contains("add a device", "snapshot.store");
+  }
+
+  @Test
+  void heldAndManualSnapshotsAreKeptInAddition() throws Exception {
+    configure(2, "snapshot: {perOrigin: 2}", "");
+    days(1);
+    apply(
+        new Change.SetTags(
+            valid().getFirst().uuid(),
+            new TreeSet<>(Set.of(VolumeTags.hold("audit"))),
+            new TreeSet<>()));
+    apply(
+        new Change.CreateSnapshot(
+            origin, "manual", new Change.StoreSize.OfOrigin(20), true, true, new TreeSet<>()));
+    days(5);
+
+    assertThat(fixture.results("snapshot.create")).containsOnly(AuditResult.DONE);
+    assertThat(valid()).hasSize(4);
+  }
+
+  @Test
+  void storeGrowsWithoutARuleUntilItHoldsItsWholeOrigin() throws Exception {
+    configure(7, "", "");
+    days(1);
+    system.write(origin, 3 * GIB / 2);
+    grow();
+    assertThat(valid().getFirst().data().sizeBytes())
+        .isBetween(2 * GIB * 120 / 100, 2 * GIB * 121 / 100);
+    for (var i = 0; i < 20; i++) {
+      system.write(origin, GIB / 2);
+      grow();
+    }
+
+    assertThat(valid().getFirst().data().sizeBytes()).isGreaterThan(10 * GIB);
+    assertThat(grow().lines()).isEmpty();
+    assertThat(fixture.problems().of("host")).isEmpty();
+  }
+
+  @Test
+  void storeStopsGrowingAtThePolicysMaximum() throws Exception {
+    configure(7, "snapshot: {storeMaximum: 25%}", "");
+    days(1);
+    system.write(origin, 19 * GIB / 10);
+    grow();
+
+    assertThat(valid().getFirst().data().sizeBytes()).isEqualTo(5 * GIB / 2);
+  }
+
+  @Test
+  void storesThatAreAboutToOverflowDisplaceTheOldestSnapshots() throws Exception {
+    createGroup(21);
+    configure(4, "", "");
+    days(4);
+    var newest = valid().subList(2, 4).stream().map(Volume::uuid).toList();
+    for (var i = 0; i < 12; i++) {
+      system.write(origin, GIB / 4);
+      grow();
+    }
+
+    assertThat(valid()).extracting(Volume::uuid).isEqualTo(newest);
+  }
+
+  @Test
+  void snapshotsYieldToTheirOriginOnlyIfTheUserChoseThatAndAllOfThemCan() throws Exception {
+    system.write(origin, 9 * GIB);
+    configure(7, "snapshot: {onOriginGrowth: keep}", GROWTH);
+    days(3);
+    assertThat(grow().detail()).contains("set snapshot.onOriginGrowth of policy p to 'delete'");
+
+    configure(7, "snapshot: {onOriginGrowth: delete}", GROWTH);
+    var hold = new TreeSet<>(Set.of(VolumeTags.hold("audit")));
+    var held = valid().getLast().uuid();
+    apply(new Change.SetTags(held, hold, new TreeSet<>()));
+    assertThat(grow().result()).isEqualTo(JobRunRecord.Result.REFUSED);
+    assertThat(valid()).hasSize(3);
+
+    apply(new Change.SetTags(held, new TreeSet<>(), hold));
+    assertThat(grow().result()).isEqualTo(JobRunRecord.Result.DONE);
+    assertThat(valid()).singleElement().extracting(Volume::sizeBytes).isEqualTo(12 * GIB);
+  }
+
+  @Test
+  void whatCannotWorkIsFoundWithTheWayOut() {
+    var head = "policies:\n";
+    assertThat(obstacles(head + policy("p", 7, ""))).isEmpty();
+    assertThat(obstacles(head + policy("p", 8, "enabled: false"))).isEmpty();
+    Map.of(
+            policy("p", 8, ""),
+            "raise snapshot.perOrigin",
+            policy("p", 7, "") + policy("q", 4, ""),
+            "policies p and q keep up to 11",
+            policy("p", 7, "") + GROWTH,
+            "snapshot.onOriginGrowth",
+            policy("p", 7, "snapshot: {kind: thin}"),
+            "set snapshot.kind to 'auto'",
+            policy("p", 9, "snapshot: {store: 100%, perOrigin: 9}"),
+            "need 90 GiB more in volume group vg0",
+            policy("p", 7, "backups: [{name: r}]")
+                + "repositories: [{name: r, address: /r, passwordFile: /p}]\n",
+            "cannot be replicated or backed up",
+            "  - {id: p, volumes: [{name: y}], schedule: '*/15 * * * *', retention: {within: 30d}}\n",
+            "raise retention.limit")
+        .forEach((sections, wayOut) ->
+            assertThat(obstacles(head + sections)).singleElement().asString().contains(wayOut));
+  }
+}
