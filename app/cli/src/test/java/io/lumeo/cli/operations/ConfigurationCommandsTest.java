@@ -26,8 +26,12 @@ class ConfigurationCommandsTest {
 
   private final List<String> ran = new ArrayList<>();
   private Runnable onSignal = () -> {};
+  private final CommandRunner lvm = HostFixture.example();
   private final CommandRunner host =
       ScriptedCommandRunner.answering(command -> {
+        if (!command.program().equals("kill")) {
+          return lvm.run(command);
+        }
         ran.add(command.toString());
         onSignal.run();
         return ScriptedCommandRunner.success("");

@@ -136,11 +136,17 @@ class PolicyEditingTest {
     Files.writeString(file, main);
 
     lumeo.fails(2, "raise snapshot.perOrigin (--per-origin)", "policy add vg/data --hourly");
-    assertThat(lumeo.ok("policy add vg/data --daily")).contains("the last 7", "up to 8 writes");
+    var added = lumeo.run("policy", "add", "vg/data", "--daily");
+    assertThat(added.out()).contains("keeps the last 7");
+    assertThat(added.err()).contains("up to 8 writes");
     lumeo.fails(2, "--on-origin-growth", "volume set vg/data --auto-extend");
-    lumeo.ok("policy set data --on-origin-growth delete --keep 9 --per-origin 9");
-    lumeo.ok("volume set vg/data --auto-extend");
-    assertThat(lumeo.ok("snapshot create vg/logs@manual --dry-run")).contains("-l 11");
+    var changed =
+        lumeo.run(
+            "policy set data --on-origin-growth delete --keep 9 --per-origin 9".split(" ", -1));
+    assertThat(changed.err()).contains("up to 10 writes");
+    assertThat(lumeo.run("volume", "set", "vg/data", "--auto-extend").exitCode()).isZero();
+    assertThat(lumeo.planned("snapshot create vg/logs@manual"))
+        .anyMatch(line -> line.contains("-l 11"));
 
     Files.writeString(
         file, main + "policies: [{id: logs, volumes: [{name: logs}], schedule: '@daily'}]\n");

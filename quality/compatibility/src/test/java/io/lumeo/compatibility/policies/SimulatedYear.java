@@ -199,7 +199,8 @@ final class SimulatedYear {
     var isTrusted = clock.recentJump().isZero();
     if (isTight && !valid.containsAll(promised)) {
       assertThat(valid).hasSizeGreaterThanOrEqualTo(policy.retention().minimum());
-      assertThat(obstacles()).as("a shortfall is reported").isNotEmpty();
+      assertThat(agent.records("snapshot.purge").getLast().entry().reason())
+          .contains("free in the volume group");
     } else if (isNew && isTrusted) {
       assertThat(valid).as("at %s", now()).containsExactlyElementsOf(promised);
     } else {
