@@ -138,6 +138,8 @@ public final class InMemoryCeph implements CommandRunner {
 
   final Pool rbd = addPool("rbd");
 
+  public InMemoryCeph() {}
+
   /// Overwrites the first block of an image in the pool `rbd`, and forgets the recorded commands.
   public void overwrite(String image, byte value) {
     var block = new byte[BLOCK];

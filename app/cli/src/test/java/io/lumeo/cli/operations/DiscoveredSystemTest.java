@@ -143,7 +143,8 @@ class DiscoveredSystemTest {
 
   @Test
   void theAdvisedConfigurationHasTheSystemThatWasAddressed() throws IOException {
-    host.thick("data", 50);
+    host.pool("pool", 200);
+    host.thin("data", "pool", 50);
     followAdvice("rack:upper/books");
     followAdvice("local:vg/data");
     followAdvice("me@db1:vg/data");

@@ -26,6 +26,9 @@ import java.util.stream.Stream;
 /// Invalid snapshots and those in the trash go first. A valid one goes only if its volume keeps the
 /// policy's minimum, which is at least one. So rotation never leaves a volume without a valid
 /// snapshot, even if the next one cannot be created.
+///
+/// A clock jump does not stop it, since every start after an outage looks like one. Counts and
+/// space decide how many snapshots go; the time affects only which.
 record ClassicSnapshotRotation(JobRunContext context, Inventory inventory) {
   static final Comparator<Volume> OLDEST_FIRST =
       Comparator.comparing(volume -> Objects.requireNonNullElse(volume.createdAt(), Instant.MAX));
@@ -76,8 +79,7 @@ record ClassicSnapshotRotation(JobRunContext context, Inventory inventory) {
             it -> new AdmissionDecision.DeleteFirst(VolumeSelection.facts(it), reason))
         .orElse(
             new AdmissionDecision.Refused(
-                reason + "; none can be deleted now",
-                List.of("check the clock", "raise snapshot.perOrigin")));
+                reason + "; none can be deleted now", List.of("raise snapshot.perOrigin")));
   }
 
   /// Returns the next snapshot to delete for a new snapshot of `origin`; empty if deleting all that
@@ -119,9 +121,6 @@ record ClassicSnapshotRotation(JobRunContext context, Inventory inventory) {
 
   /// The valid snapshots that can all go while each volume keeps the policy's minimum.
   private List<Volume> aboveMinimum(ResolvedPolicy policy, String group, Comparator<Volume> order) {
-    if (context.clockMoved().get().abs().compareTo(policy.retention().clockLimit()) > 0) {
-      return List.of();
-    }
     var valid =
         deletable(group)
             .filter(it -> isOf(policy, it) && !isInvalid(it) && !VolumeTags.isInTrash(it.tags()))

@@ -64,7 +64,8 @@ public final class RetentionRun {
         classicLimits(policy, inventory));
   }
 
-  /// The snapshots that a policy would delete now if the `planned` ones existed, oldest first.
+  /// The snapshots that a policy would delete now if the `planned` ones existed and the clock were
+  /// trusted, oldest first.
   static List<RetentionCandidate> deletions(
       JobRunContext context,
       ResolvedPolicy policy,
@@ -77,7 +78,7 @@ public final class RetentionRun {
             snapshots,
             policy.retention(),
             now,
-            context.clockMoved().get(),
+            Duration.ZERO,
             deletedVolumes(policy, inventory, now),
             classicLimits(policy, inventory))
         .deletions();

@@ -3,6 +3,8 @@ package io.lumeo.agent.runs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.AgentFixture;
+import io.lumeo.agent.ForecastSource;
+import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.JobRunRecord;
 import io.lumeo.agent.validation.IneffectiveSetting;
 import io.lumeo.audit.AuditResult;
@@ -131,6 +133,27 @@ class ClassicSnapshotRotationTest {
     assertThat(valid()).hasSize(1).isEqualTo(only);
     assertThat(fixture.records("snapshot.create").getLast().entry().reason())
         .contains("add a device", "snapshot.store");
+  }
+
+  /// A machine that is switched on for a few minutes a day never trusts its clock.
+  @Test
+  void rotationContinuesWhileRetentionIsSuspended() throws Exception {
+    configure(3, "snapshot: {perOrigin: 3}", "");
+    var context =
+        new JobRunContext(
+            AgentFixture.host(system),
+            fixture.state(),
+            ForecastSource.none(),
+            () -> Duration.ofDays(1),
+            Set.of(),
+            () -> false);
+    for (var day = 0; day < 8; day++) {
+      fixture.time.pass(Duration.ofDays(1));
+      new SnapshotScheduler(context).round(List.of(ResolvedPolicy.of(configuration.policy("p"))));
+    }
+
+    assertThat(fixture.results("snapshot.create")).hasSize(8).containsOnly(AuditResult.DONE);
+    assertThat(valid()).hasSize(4);
   }
 
   @Test

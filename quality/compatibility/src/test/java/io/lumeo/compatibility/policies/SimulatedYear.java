@@ -195,6 +195,9 @@ final class SimulatedYear {
     assertThat(isNew || !isDue)
         .as("a snapshot at %s: %s", now(), agent.problems().of("host"))
         .isTrue();
+    assertThat(agent.problems().of("host"))
+        .as("at %s", now())
+        .noneMatch(problem -> problem.code() == ProblemCode.SNAPSHOT_RUN_FAILED);
     var promised = promised(known);
     var isTrusted = clock.recentJump().isZero();
     if (isTight && !valid.containsAll(promised)) {
@@ -272,7 +275,7 @@ final class SimulatedYear {
     assertThat(agent.problems().of("host"))
         .hasSizeLessThanOrEqualTo(policy.settings().snapshot().perOrigin() + 1)
         .extracting(Problem::code)
-        .doesNotContain(ProblemCode.SNAPSHOT_RUN_FAILED, ProblemCode.SNAPSHOT_CLEAN_UP_FAILED);
+        .doesNotContain(ProblemCode.SNAPSHOT_CLEAN_UP_FAILED);
     assertThat(rows("run")).isLessThanOrEqualTo(3L * runs);
     assertThat(rows("audit_record")).isLessThanOrEqualTo(25L * runs);
     assertThat(rows("ledger_holder")).isZero();
