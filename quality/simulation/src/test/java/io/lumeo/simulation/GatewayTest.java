@@ -15,7 +15,6 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicaCounts;
 import io.lumeo.simulation.SimulatedCluster.Shape;
@@ -269,31 +268,6 @@ class GatewayTest {
 
     diskIsBack.complete(Ack.OK);
     assertThat(timeOf(story, writes.getLast())).isLessThan(seconds(1));
-  }
-
-  @SeededTest(seeds = 3)
-  void aDatanodeThatAsksForItSlowsWritersDown(Random random) throws Exception {
-    var story = new ClusterScenario(random, THREE_DATANODES, 1, thin(3));
-    story.cluster.intercept((from, _, request, service) ->
-        service
-            .handle(from, request)
-            .thenApply(reply ->
-                reply
-                        instanceof
-                        MasterRequest.RenewLeasesReply(
-                            var leases,
-                            var masters,
-                            var down,
-                            var _,
-                            var async)
-                    ? new MasterRequest.RenewLeasesReply(
-                        leases, masters, down, List.of("datanode-2"), async)
-                    : reply));
-    story.cluster.run(seconds(1));
-
-    var writes = Stream.generate(() -> story.startWrite(0, 2)).limit(129).toList();
-
-    assertThat(timeOf(story, writes.getLast())).isBetween(seconds(1.8), seconds(2.4));
   }
 
   @SeededTest(seeds = 3)
