@@ -55,10 +55,15 @@ public record PolicyChange(
 
   /// Returns the values of [#snapshot] for those of these settings that are not null.
   public static Map<String, Object> snapshotKeys(
-      @Nullable Integer perOrigin, SnapshotSettings.@Nullable OriginGrowth onOriginGrowth) {
+      @Nullable Integer perOrigin,
+      @Nullable String store,
+      SnapshotSettings.@Nullable OriginGrowth onOriginGrowth) {
     var keys = new LinkedHashMap<String, Object>();
     if (perOrigin != null) {
       keys.put("perOrigin", perOrigin);
+    }
+    if (store != null) {
+      keys.put("store", store);
     }
     if (onOriginGrowth != null) {
       keys.put("onOriginGrowth", JsonRecordMapper.enumName(onOriginGrowth));

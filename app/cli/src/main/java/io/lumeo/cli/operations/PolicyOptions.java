@@ -52,6 +52,13 @@ final class PolicyOptions extends ConfigEditOptions {
   private @Nullable Integer perOrigin;
 
   @Option(
+      names = "--store",
+      paramLabel = "SIZE",
+      description =
+          "Initial size of each classic LVM snapshot, or a percentage of its volume (initially 20%%).")
+  private @Nullable String store;
+
+  @Option(
       names = "--on-origin-growth",
       paramLabel = "ACTION",
       description =
@@ -154,7 +161,7 @@ final class PolicyOptions extends ConfigEditOptions {
         stoppedBackups,
         backupRetention(),
         together,
-        PolicyChange.snapshotKeys(perOrigin, onOriginGrowth));
+        PolicyChange.snapshotKeys(perOrigin, store, onOriginGrowth));
   }
 
   private Map<String, Object> backupRetention() {

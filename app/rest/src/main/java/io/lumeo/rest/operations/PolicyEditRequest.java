@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 /// @param together whether to snapshot and recover the volumes at one point in time; the default if
 ///   several are named
 /// @param perOrigin the maximum number of classic snapshots per volume, 1 to 64
+/// @param store the initial size of a classic snapshot, such as `512M`, or `10%` of its volume
 /// @param onOriginGrowth what happens to classic snapshots that prevent their volume's
 ///   auto-extension
 public record PolicyEditRequest(
@@ -40,6 +41,7 @@ public record PolicyEditRequest(
     PolicyView.@Nullable RetentionView backupRetention,
     @Nullable Boolean together,
     @Nullable Integer perOrigin,
+    @Nullable String store,
     SnapshotSettings.@Nullable OriginGrowth onOriginGrowth) {
 
   public PolicyEditRequest {
@@ -73,7 +75,7 @@ public record PolicyEditRequest(
         List.of(),
         backupCounts,
         together,
-        PolicyChange.snapshotKeys(perOrigin, onOriginGrowth));
+        PolicyChange.snapshotKeys(perOrigin, store, onOriginGrowth));
   }
 
   private static Map<String, Object> counts(PolicyView.@Nullable RetentionView retention) {

@@ -33,7 +33,7 @@ final class DiskSelector {
     return onlineDisks()
         .filter(disk -> availableBytes(disk, header) >= geometry.extentBytes())
         .min(
-            Comparator.comparing((AsyncDisk disk) -> preference(disk, header))
+            Comparator.comparingInt((AsyncDisk disk) -> preference(disk, header))
                 .thenComparingDouble(
                     disk -> (table.usage(disk).replicas + 1.0) / disk.capacityBytes()))
         .or(() -> emptiest(_ -> true, header, 0))

@@ -183,7 +183,7 @@ final class PolicyFeasibilityCheck {
     if (needed > available) {
       reject(
           missing.lastEntry().getKey(),
-          "the stores of the classic snapshots to be kept need %s more in volume group %s, which has %s free beyond its reserve of %s; keep fewer (--keep), lower snapshot.store, or add a device"
+          "the stores of the classic snapshots to be kept need %s more in volume group %s, which has %s free beyond its reserve of %s; keep fewer (--keep), lower snapshot.store (--store), or add a device"
               .formatted(
                   HumanFormat.approximateBytes(needed),
                   group.name(),
