@@ -12,11 +12,14 @@ import io.lumeo.cluster.protocol.files.FileVersion;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -24,11 +27,15 @@ import org.jspecify.annotations.Nullable;
 /// Presents the cluster's flat paths as a directory tree, with lookup, create, delete and rename.
 /// Thread-safe; the kernel checks permissions and file types, and serializes changes to each
 /// directory.
+///
+/// Whatever turns a name into a path shares [#paths]. A directory rename takes it exclusively,
+/// because the kernel does not lock the subdirectories.
 final class FuseDirectoryTree {
   private final VersionedFileStore files;
   private final FuseStreamingUploader uploads;
   private final InstantSource clock;
   private final InodeTable nodes = new InodeTable();
+  private final ReadWriteLock paths = new ReentrantReadWriteLock();
   private final Supplier<Collection<OpenFileHandle>> openFiles;
 
   /// Creates a tree.
@@ -62,77 +69,109 @@ final class FuseDirectoryTree {
 
   /// A file hides a directory of its name.
   InodeStat lookup(long parent, String name) throws IOException {
-    var path = path(parent, name);
-    if (nodes.findByPath(path) instanceof FileInode known) {
-      synchronized (known) {
-        if (known.path.equals(path) && known.refresh()) {
-          return register(known);
+    paths.readLock().lock();
+    try {
+      var path = path(parent, name);
+      if (nodes.findByPath(path) instanceof FileInode known) {
+        synchronized (known) {
+          if (known.path.equals(path) && known.refresh()) {
+            return register(known);
+          }
         }
       }
+      var file = files.head(path).filter(it -> !it.deleteMarker());
+      if (file.isPresent()) {
+        return register(new FileInode(nodes.nextId(), path, file.get(), files, uploads, clock));
+      }
+      var first = firstIn(path + "/", 1);
+      if (first.isEmpty()) {
+        throw new FuseException(Errno.ENOENT);
+      }
+      return register(directory(path + "/", first.getFirst()));
+    } finally {
+      paths.readLock().unlock();
     }
-    var file = files.head(path).filter(it -> !it.deleteMarker());
-    if (file.isPresent()) {
-      return register(new FileInode(nodes.nextId(), path, file.get(), files, uploads, clock));
-    }
-    var first = firstIn(path + "/", 1);
-    if (first.isEmpty()) {
-      throw new FuseException(Errno.ENOENT);
-    }
-    return register(directory(path + "/", first.getFirst()));
   }
 
   /// Nothing is stored until its writer commits.
   OpenFileHandle create(
       long parent, String name, int permissions, boolean exclusive, ProcessInspector processes)
       throws FuseException {
-    var node = new FileInode(nodes.nextId(), path(parent, name), null, files, uploads, clock);
-    var writer = new OpenFileHandle(node, processes);
-    node.create(writer, permissions, exclusive);
-    nodes.register(node);
-    return writer;
+    paths.readLock().lock();
+    try {
+      var node = new FileInode(nodes.nextId(), path(parent, name), null, files, uploads, clock);
+      var writer = new OpenFileHandle(node, processes);
+      node.create(writer, permissions, exclusive);
+      nodes.register(node);
+      return writer;
+    } finally {
+      paths.readLock().unlock();
+    }
   }
 
   InodeStat createDirectory(long parent, String name, int permissions) throws IOException {
-    var path = checkLength(path(parent, name) + "/");
-    var metadata = new InodeAttributes(permissions, clock.instant()).mergeInto(Map.of());
+    paths.readLock().lock();
     try {
-      var empty = InputStream.nullInputStream();
-      return register(
-          directory(path, files.put(path, empty, 0, metadata, new FilePrecondition.Absent())));
-    } catch (ClusterException e) {
-      throw e.code() == Code.STALE ? new FuseException(Errno.EEXIST) : e;
+      var path = checkLength(path(parent, name) + "/");
+      var metadata = new InodeAttributes(permissions, clock.instant()).mergeInto(Map.of());
+      try {
+        var empty = InputStream.nullInputStream();
+        return register(
+            directory(path, files.put(path, empty, 0, metadata, new FilePrecondition.Absent())));
+      } catch (ClusterException e) {
+        throw e.code() == Code.STALE ? new FuseException(Errno.EEXIST) : e;
+      }
+    } finally {
+      paths.readLock().unlock();
     }
   }
 
   void delete(long parent, String name) throws IOException {
-    var path = path(parent, name);
-    ensureMarker(parent);
-    applyAndUnlink(nodes.findByPath(path), () -> files.delete(path, FilePrecondition.NONE));
-    nodes.unlink(path);
+    paths.readLock().lock();
+    try {
+      var path = path(parent, name);
+      ensureMarker(parent);
+      applyAndUnlink(nodes.findByPath(path), () -> files.delete(path, FilePrecondition.NONE));
+      nodes.unlink(path);
+    } finally {
+      paths.readLock().unlock();
+    }
   }
 
   void deleteDirectory(long parent, String name) throws IOException {
-    var path = path(parent, name) + "/";
-    requireEmpty(path);
-    ensureMarker(parent);
-    files.delete(path, FilePrecondition.NONE);
-    nodes.unlink(path);
+    paths.readLock().lock();
+    try {
+      var path = path(parent, name) + "/";
+      requireEmpty(path);
+      ensureMarker(parent);
+      files.delete(path, FilePrecondition.NONE);
+      nodes.unlink(path);
+    } finally {
+      paths.readLock().unlock();
+    }
   }
 
   /// After `ESTALE` the kernel looks the name up again, so the latest version is moved.
   void rename(long parent, String name, long newParent, String newName, boolean replace)
       throws IOException {
-    var from = path(parent, name);
-    var to = path(newParent, newName);
-    if (parent != newParent) {
-      ensureMarker(parent);
-    }
-    if (nodes.findByPath(from) instanceof FileInode file && file.refresh()) {
-      move(file, to, replace);
-    } else if (nodes.findByPath(from + "/") instanceof DirectoryInode) {
-      moveDirectory(from + "/", to + "/");
-    } else {
-      throw new FuseException(Errno.ESTALE);
+    boolean isFile = nodes.findByPath(path(parent, name)) instanceof FileInode;
+    var lock = isFile ? paths.readLock() : paths.writeLock();
+    lock.lock();
+    try {
+      var from = path(parent, name);
+      var to = path(newParent, newName);
+      if (parent != newParent) {
+        ensureMarker(parent);
+      }
+      if (nodes.findByPath(from) instanceof FileInode file && file.refresh()) {
+        move(file, to, replace);
+      } else if (!isFile && nodes.findByPath(from + "/") instanceof DirectoryInode) {
+        moveDirectory(from + "/", to + "/");
+      } else {
+        throw new FuseException(Errno.ESTALE);
+      }
+    } finally {
+      lock.unlock();
     }
   }
 
@@ -153,30 +192,63 @@ final class FuseDirectoryTree {
     nodes.onMoved(file, from);
   }
 
-  /// Moves the files one by one: after a failure, each is under at least one of its names. With
-  /// `EXDEV`, `mv` would copy their bytes and lose their metadata.
+  /// Moves the files one by one, and back after a failure. With `EXDEV`, `mv` would copy their
+  /// bytes and lose their metadata.
   private void moveDirectory(String from, String to) throws IOException {
     requireEmpty(to);
     UnaryOperator<String> renamed = path -> to + path.substring(from.length());
     forEachFile(from, file -> checkLength(renamed.apply(file.path())));
-    for (var node : nodes.findByPrefix(from)) {
-      if (node instanceof FileInode file && file.refresh()) {
-        move(file, checkLength(renamed.apply(file.path)), false);
+    var moved = new ArrayList<FileInode>();
+    try {
+      for (var node : nodes.findByPrefix(from)) {
+        if (node instanceof FileInode file && file.refresh()) {
+          moveIfPresent(file, checkLength(renamed.apply(file.path)), false, moved);
+        }
       }
+      forEachFile(
+          from,
+          file ->
+              moveIfPresent(
+                  new FileInode(nodes.nextId(), file.path(), file, files, uploads, clock),
+                  renamed.apply(file.path()),
+                  file.path().equals(from),
+                  moved));
+    } catch (IOException failure) {
+      throw moveBack(moved, to, from, failure);
     }
-    forEachFile(
-        from,
-        file ->
-            move(
-                new FileInode(nodes.nextId(), file.path(), file, files, uploads, clock),
-                renamed.apply(file.path()),
-                file.path().equals(from)));
     for (var node : nodes.findByPrefix(from)) {
       if (node instanceof DirectoryInode directory) {
         var old = directory.path;
         directory.path = renamed.apply(old);
         nodes.onMoved(directory, old);
       }
+    }
+  }
+
+  private void moveIfPresent(FileInode file, String to, boolean replace, List<FileInode> moved)
+      throws IOException {
+    try {
+      move(file, to, replace);
+      moved.add(file);
+    } catch (ClusterException e) {
+      if (e.code() != Code.NOT_FOUND) { // else another client has deleted it
+        throw e;
+      }
+    }
+  }
+
+  /// Returns the error of the rename.
+  private IOException moveBack(List<FileInode> moved, String to, String from, IOException failure) {
+    try {
+      for (var file : moved) {
+        move(file, from + file.path.substring(to.length()), false);
+      }
+      return failure;
+    } catch (IOException e) {
+      return new FuseException(
+          Errno.EIO,
+          "cannot rename %s or undo the rename (%s); some of its files are now in %s"
+              .formatted(from, e.getMessage(), to));
     }
   }
 

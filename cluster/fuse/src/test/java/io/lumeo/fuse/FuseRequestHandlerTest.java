@@ -162,6 +162,21 @@ class FuseRequestHandlerTest {
   }
 
   @Test
+  void aDirectoryRenameThatFailsIsUndone() throws IOException {
+    for (var path : List.of("old/a", "old/b", "old/sub/c")) {
+      files.put(path, path);
+    }
+    var before = files.all();
+    long file = kernel.call(FuseOpcode.LOOKUP, kernel.lookUp("old"), "b").getLong();
+    files.copyFailures.put("new/sub/c", Code.NO_SPACE);
+
+    fails(Errno.ENOSPC, () -> kernel.call(FuseOpcode.RENAME, ROOT, ROOT, "old", "new"));
+
+    assertThat(files.all()).isEqualTo(before);
+    assertThat(kernel.call(FuseOpcode.LOOKUP, kernel.lookUp("old"), "b").getLong()).isEqualTo(file);
+  }
+
+  @Test
   void aReplacedFileIsLookedUpAgainBeforeItIsRenamed() throws IOException {
     files.put("f", "old");
     var _ = kernel.lookUp("f");

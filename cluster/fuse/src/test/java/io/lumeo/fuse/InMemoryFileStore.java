@@ -37,6 +37,9 @@ final class InMemoryFileStore {
   /// The injected error for every call; a put fails after reading its body.
   volatile @Nullable Code failure;
 
+  /// The injected error for a copy to these paths.
+  final Map<String, Code> copyFailures = new HashMap<>();
+
   /// The ranges of the streams that were read, as `offset+length`.
   final List<String> fetched = new ArrayList<>();
 
@@ -45,7 +48,10 @@ final class InMemoryFileStore {
     InvocationHandler calls =
         (_, method, with) -> {
           var body = method.getName().equals("put") ? ((InputStream) with[1]).readAllBytes() : null;
-          var code = failure;
+          var code =
+              method.getName().equals("copy") && failure == null
+                  ? copyFailures.get((String) with[1])
+                  : failure;
           if (code != null) {
             throw new ClusterException(code, "the cluster says " + code);
           }

@@ -43,6 +43,8 @@ final class ReplicaMover {
 
   /// Decides when each step of an online move runs.
   interface Pacer {
+    /// Runs a step when it is its turn.
+    ///
     /// @param step returns the number of blocks that it has copied
     CompletableFuture<Ack> run(FutureCombinators.AsyncSupplier<Integer> step);
   }

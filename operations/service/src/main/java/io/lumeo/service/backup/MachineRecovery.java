@@ -101,6 +101,9 @@ final class MachineRecovery {
   }
 
   RecoveryReport run() throws StorageSystemException, IOException {
+    if (!options.volumesOnly()) {
+      session.repository().requireAuthentic(); // its configuration has hooks and grants
+    }
     reportDamage();
     var plan = plan();
     var preview = planConfiguration();

@@ -57,6 +57,10 @@ public final class ResticRepository {
   private final ObjectStore store;
   private final ResticKey key;
   private final InstantSource clock;
+  private final boolean provesPassword;
+
+  /// @param isMangled whether only a mangled form of the password fits
+  private record UnlockedKey(ResticKey key, boolean isMangled) {}
 
   /// The snapshots of a repository.
   ///
@@ -73,10 +77,23 @@ public final class ResticRepository {
     T read(@Nullable Object json) throws InvalidJsonException;
   }
 
-  private ResticRepository(ObjectStore store, ResticKey key, InstantSource clock) {
+  private ResticRepository(ObjectStore store, UnlockedKey key, InstantSource clock) {
     this.store = store;
-    this.key = key;
+    this.key = key.key();
+    this.provesPassword = !key.isMangled();
     this.clock = clock;
+  }
+
+  /// Checks that whoever wrote the repository knew the password. Anyone can create one that opens
+  /// with the mangled form of a password without ASCII characters.
+  ///
+  /// @throws Denied if it was opened with a mangled form
+  public void requireAuthentic() throws Denied {
+    if (!provesPassword) {
+      throw new Denied(
+          "the repository %s opens only with a mangled form of the password, so someone else may have written it; use --volumes-only, or check it and change its password, as in 'Passwords that are not ASCII' in the manual"
+              .formatted(store.name()));
+    }
   }
 
   /// Whether a store holds a repository.
@@ -124,13 +141,14 @@ public final class ResticRepository {
     var key = unlock(store, password, List.of());
     store.put(
         CONFIG,
-        key.encrypt(
-            Json.write(
-                Map.of(
-                    "version", FORMAT_VERSION,
-                    "id", HexFormat.of().formatHex(ResticKey.randomBytes(ResticId.BYTES)),
-                    "chunker_polynomial",
-                        Long.toHexString(ChunkerPolynomial.random(ResticKey.RANDOM))))));
+        key.key()
+            .encrypt(
+                Json.write(
+                    Map.of(
+                        "version", FORMAT_VERSION,
+                        "id", HexFormat.of().formatHex(ResticKey.randomBytes(ResticId.BYTES)),
+                        "chunker_polynomial",
+                            Long.toHexString(ChunkerPolynomial.random(ResticKey.RANDOM))))));
     return new ResticRepository(store, key, clock);
   }
 
@@ -399,7 +417,7 @@ public final class ResticRepository {
   /// Tries the oldest key first, so that keys added by an intruder cost no time.
   ///
   /// @param mangledForms tried only if no key accepts the password itself
-  private static ResticKey unlock(ObjectStore store, String password, List<String> mangledForms)
+  private static UnlockedKey unlock(ObjectStore store, String password, List<String> mangledForms)
       throws StorageSystemException {
     var intact = new HashSet<ResticId>();
     var keys = new ArrayList<>(list(store, FileKind.KEY).entrySet());
@@ -413,7 +431,7 @@ public final class ResticRepository {
             if (!form.equals(password) || Utf8Text.hasReplacement(form)) {
               warnOfMangledPassword(store);
             }
-            return key.get();
+            return new UnlockedKey(key.get(), !form.equals(password));
           }
           if (ResticId.of(file).equals(entry.getKey())) {
             intact.add(entry.getKey());

@@ -64,6 +64,9 @@ class ResticRepositoryTest {
     for (var password : List.of("a密", mangled)) {
       assertThat(ResticRepository.open(store, password, store).snapshots().snapshots()).isEmpty();
     }
+    ResticRepository.open(store, mangled, store).requireAuthentic();
+    assertThatThrownBy(ResticRepository.open(store, "a密", store)::requireAuthentic)
+        .isInstanceOf(Denied.class);
     assertThatThrownBy(() -> ResticRepository.open(store, "b密", store)).isInstanceOf(Denied.class);
   }
 
