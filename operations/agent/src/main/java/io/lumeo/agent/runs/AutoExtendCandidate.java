@@ -1,5 +1,9 @@
 package io.lumeo.agent.runs;
 
+import java.util.function.Function;
+import java.util.Set;
+import io.lumeo.agent.JobRunContext;
+import io.lumeo.configuration.Configuration;
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.configuration.settings.GrowthSettings;
 import io.lumeo.configuration.settings.PolicySettings;
@@ -58,20 +62,30 @@ public record AutoExtendCandidate(
   /// All objects on a host that have a rule, without regard to the settings of snapshot policies.
   public static List<AutoExtendCandidate> of(
       String host, Inventory inventory, List<GrowthSettings> settings, ForecastSource forecasts) {
-    return of(host, inventory, settings, List.of(), forecasts);
+    return find(new Finder(host, inventory, settings, List.of(), _ -> List.of(), forecasts));
   }
 
-  /// All objects on a host that have a rule. The first matching rule applies, and else
-  /// [GrowthSettings#DEFAULT_STORE_RULE] to the classic snapshots that Lumeo created.
-  ///
-  /// @param policies they limit the stores of their snapshots, and may let those yield to an origin
+  /// All objects of an inventory that have a rule. The first matching rule applies, and else
+  /// [GrowthSettings#DEFAULT_STORE_RULE] to the classic snapshots that Lumeo created. Policies
+  /// limit the stores of their snapshots, and may let those yield to an origin.
   public static List<AutoExtendCandidate> of(
-      String host,
-      Inventory inventory,
-      List<GrowthSettings> settings,
-      List<PolicySettings> policies,
-      ForecastSource forecasts) {
-    var finder = new Finder(host, inventory, settings, policies, forecasts);
+      Inventory inventory, Configuration configuration, ForecastSource forecasts) {
+    return find(new Finder(inventory.system(), inventory, configuration.growth(), configuration.policies(),
+        origin -> ClassicSnapshotRotation.yieldingToGrowth(inventory, origin, configuration, Set.of(), inventory.takenAt()),
+        forecasts));
+  }
+
+  /// The objects of a run, which also knows the snapshots that are being verified.
+  static List<AutoExtendCandidate> of(
+      JobRunContext context, Inventory inventory, List<GrowthSettings> settings) {
+    var configuration = context.configuration();
+    return find(new Finder(context.name(), inventory, settings, configuration.policies(),
+        origin -> ClassicSnapshotRotation.yieldingToGrowth(inventory, origin, configuration, context.inspected(), context.now()),
+        context.forecasts()));
+  }
+
+  private static List<AutoExtendCandidate> find(Finder finder) {
+    var inventory = finder.inventory();
     return Stream.concat(
             inventory.pools().stream()
                 .filter(pool -> pool.isThin() && !pool.sharesAllSpace())
@@ -234,6 +248,7 @@ public record AutoExtendCandidate(
       Inventory inventory,
       List<GrowthSettings> rules,
       List<PolicySettings> policies,
+      Function<Volume, List<Volume>> yieldingTo,
       ForecastSource forecasts) {
 
     Stream<AutoExtendCandidate> ofPool(Pool pool) {
@@ -327,7 +342,7 @@ public record AutoExtendCandidate(
       var yielding =
           obstacle == null
               ? List.<Volume>of()
-              : ClassicSnapshotRotation.yieldingToGrowth(inventory, volume, policies);
+              : yieldingTo.apply(volume);
       var freedBytes = yielding.stream().mapToLong(ClassicSnapshotRotation::storeBytes).sum();
       var headroom =
           pool.isThin() ? unlimited(group) : headroom(pool, volume.layout(), 0, freedBytes);

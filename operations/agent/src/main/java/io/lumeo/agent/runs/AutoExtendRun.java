@@ -124,8 +124,7 @@ public final class AutoExtendRun {
   }
 
   private List<AutoExtendCandidate> items(Inventory inventory, List<GrowthSettings> rules) {
-    return AutoExtendCandidate.of(
-        context.name(), inventory, rules, context.configuration().policies(), context.forecasts());
+    return AutoExtendCandidate.of(context, inventory, rules);
   }
 
   private void run(AutoExtendCandidate item, Inventory inventory)

@@ -1,5 +1,6 @@
 package io.lumeo.agent.runs;
 
+import io.lumeo.configuration.Configuration;
 import io.lumeo.agent.JobRunContext;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.SnapshotSettings;
@@ -39,10 +40,13 @@ record ClassicSnapshotRotation(JobRunContext context, Inventory inventory) {
     return policies.stream().filter(policy -> policy.id().equals(owner)).findFirst();
   }
 
-  /// Returns a volume's classic snapshots if their policies let all of them be deleted for its
-  /// extension, and otherwise none.
+  /// Returns a volume's classic snapshots if nothing protects any of them and their policies let
+  /// all of them be deleted for its extension, and otherwise none.
+  ///
+  /// @param inspected the uuids of the snapshots that are being verified
   static List<Volume> yieldingToGrowth(
-      Inventory inventory, Volume origin, List<PolicySettings> policies) {
+      Inventory inventory, Volume origin, Configuration configuration, Set<String> inspected, Instant now) {
+    var isDeletable = isDeletable(inventory, configuration, inspected, now);
     var snapshots =
         inventory.snapshotsOf(origin.uuid()).stream().filter(it -> isClassic(it)).toList();
     Predicate<PolicySettings> yields =
@@ -51,7 +55,7 @@ record ClassicSnapshotRotation(JobRunContext context, Inventory inventory) {
                 && policy.snapshot().onOriginGrowth().orElse(null)
                     == SnapshotSettings.OriginGrowth.DELETE;
     return snapshots.stream()
-            .allMatch(it -> isUnused(it) && policyOf(it, policies).filter(yields).isPresent())
+            .allMatch(it -> isDeletable.test(it) && policyOf(it, configuration.policies()).filter(yields).isPresent())
         ? snapshots
         : List.of();
   }
@@ -138,20 +142,28 @@ record ClassicSnapshotRotation(JobRunContext context, Inventory inventory) {
     return chosen;
   }
 
-  /// A group's classic snapshots that nothing protects, oldest first. A valid one that a user moved
-  /// to the trash keeps its time there.
+  /// A group's classic snapshots that nothing protects, oldest first.
   private Stream<Volume> deletable(String group) {
-    var now = context.now();
-    var misdated = VolumeSelection.misdatedNewest(inventory);
     return inventory.volumes().stream()
-        .filter(it -> isClassic(it) && it.pool().equals(group) && isUnused(it))
-        .filter(it -> !context.inspected().contains(it.uuid()) && !misdated.contains(it.uuid()))
-        .filter(it -> it.createdAt() != null && !it.createdAt().isAfter(now))
-        .filter(it ->
-            isInvalid(it)
-                || !VolumeTags.isInTrash(it.tags())
-                || TrashPurger.isOfPolicy(it, context.configuration().trash(), now))
+        .filter(it -> isClassic(it) && it.pool().equals(group))
+        .filter(isDeletable(inventory, context.configuration(), context.inspected(), context.now()))
         .sorted(OLDEST_FIRST);
+  }
+
+  /// Whether nothing protects a snapshot. A valid one that a user moved to the trash keeps its time
+  /// there.
+  private static Predicate<Volume> isDeletable(
+      Inventory inventory, Configuration configuration, Set<String> inspected, Instant now) {
+    var misdated = VolumeSelection.misdatedNewest(inventory);
+    return it ->
+        isUnused(it)
+            && !inspected.contains(it.uuid())
+            && !misdated.contains(it.uuid())
+            && it.createdAt() != null
+            && !it.createdAt().isAfter(now)
+            && (isInvalid(it)
+                || !VolumeTags.isInTrash(it.tags())
+                || TrashPurger.isOfPolicy(it, configuration.trash(), now));
   }
 
   private static boolean isUnused(Volume snapshot) {

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ClassicSnapshotRotationTest {
   private static final long GIB = AgentFixture.GIB;
   private static final String GROWTH = "growth: [{name: g, volume: vg0/x}]\n";
+  private static final String DELETE = "snapshot: {onOriginGrowth: delete}";
 
   @TempDir Path directory;
   private AgentFixture fixture;
@@ -233,6 +234,22 @@ class ClassicSnapshotRotationTest {
     apply(new Change.SetTags(held, new TreeSet<>(), hold));
     assertThat(grow().result()).isEqualTo(JobRunRecord.Result.DONE);
     assertThat(valid()).singleElement().extracting(Volume::sizeBytes).isEqualTo(12 * GIB);
+  }
+
+  @Test
+  void snapshotsThatAreBeingVerifiedOrThatAUserTrashedDoNotYield() throws Exception {
+    system.write(origin, 9 * GIB);
+    configure(7, DELETE, GROWTH);
+    days(3);
+    var oldest = valid().getFirst().uuid();
+    var context = fixture.on(AgentFixture.host(system));
+    context.inspected().add(oldest);
+    assertThat(new AutoExtendRun(context).run(system.inventory()).result())
+        .isEqualTo(JobRunRecord.Result.REFUSED);
+
+    apply(new Change.Trash(oldest, Duration.ofDays(7)));
+    assertThat(grow().result()).isEqualTo(JobRunRecord.Result.REFUSED);
+    assertThat(system.contents().snapshotsOf(origin)).hasSize(3);
   }
 
   @Test

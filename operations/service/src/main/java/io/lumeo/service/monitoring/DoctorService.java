@@ -245,12 +245,7 @@ public record DoctorService(ServiceContext context) {
     var extended =
         configuration.stream()
             .flatMap(rules ->
-                AutoExtendCandidate.of(
-                    inventory.system(),
-                    inventory,
-                    rules.growth(),
-                    rules.policies(),
-                    ForecastSource.none())
+                AutoExtendCandidate.of(inventory, rules, ForecastSource.none())
                     .stream())
             .filter(AutoExtendCandidate::isExtendedByLumeo)
             .map(AutoExtendCandidate::uuid)
