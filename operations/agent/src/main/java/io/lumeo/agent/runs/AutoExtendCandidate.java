@@ -1,5 +1,6 @@
 package io.lumeo.agent.runs;
 
+import java.util.function.LongUnaryOperator;
 import java.util.function.Function;
 import java.util.Set;
 import io.lumeo.agent.JobRunContext;
@@ -343,7 +344,7 @@ public record AutoExtendCandidate(
           obstacle == null
               ? List.<Volume>of()
               : yieldingTo.apply(volume);
-      var freedBytes = yielding.stream().mapToLong(ClassicSnapshotRotation::storeBytes).sum();
+      var freedBytes = yielding.isEmpty() ? 0 : freedBytes(settings, pool, volume, yielding);
       var headroom =
           pool.isThin() ? unlimited(group) : headroom(pool, volume.layout(), 0, freedBytes);
       Long storeLimit = SnapshotCowSize.complete(volume.sizeBytes(), pool.unitBytes());
@@ -367,6 +368,40 @@ public record AutoExtendCandidate(
       var rule = AutoExtendCandidate.rule(settings, headroom.sizeBytes(), maximum);
       return Stream.of(
           new AutoExtendCandidate(settings, rule, volume.uuid(), group.uuid(), facts, yielding));
+    }
+
+    /// The space that an origin gains when its snapshots yield; it may be negative. Their policies
+    /// must still be able to rotate at the largest size that the origin can then reach.
+    private long freedBytes(GrowthSettings settings, Pool group, Volume origin, List<Volume> yielding) {
+      var owners =
+          yielding.stream()
+              .flatMap(it -> ClassicSnapshotRotation.policyOf(it, policies).stream())
+              .distinct()
+              .toList();
+      var unit = group.unitBytes();
+      LongUnaryOperator newStores =
+          extents ->
+              owners.stream()
+                  .mapToLong(it ->
+                      (it.retention().minimum() + 1)
+                          * it.snapshot().initialStoreBytes(origin.sizeBytes() + extents * unit, unit))
+                  .sum();
+      var oldStores = yielding.stream().mapToLong(ClassicSnapshotRotation::storeBytes).sum();
+      var groupBytes = group.data().sizeBytes();
+      var available =
+          group.data().freeBytes() + oldStores - reserve(settings, groupBytes).toBytes(groupBytes);
+      // Binary search for the fewest additional extents that do not fit.
+      var fitting = 0L;
+      var tooMany = Math.max(0, available) / unit + 1;
+      while (tooMany - fitting > 1) {
+        var extents = (fitting + tooMany) / 2;
+        if (extents * unit * origin.layout().copies() + newStores.applyAsLong(extents) <= available) {
+          fitting = extents;
+        } else {
+          tooMany = extents;
+        }
+      }
+      return oldStores - newStores.applyAsLong(tooMany);
     }
 
     private Optional<Long> storeMaximum(Volume snapshot) {
@@ -414,7 +449,7 @@ public record AutoExtendCandidate(
         Pool group, RaidLayout layout, long spareMetadataBytes, long freedBytes) {
       return new AutoExtendInputs.BackingSpace(
           group.data().sizeBytes(),
-          group.data().freeBytes() + freedBytes,
+          Math.max(0, group.data().freeBytes() + freedBytes),
           group.unitBytes() * layout.stripes(),
           layout.copies(),
           spareMetadataBytes,

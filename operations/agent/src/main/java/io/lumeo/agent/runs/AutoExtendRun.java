@@ -1,5 +1,6 @@
 package io.lumeo.agent.runs;
 
+import java.util.ArrayList;
 import static io.lumeo.problem.ProblemCode.AUTO_EXTEND_BEYOND_LIMIT;
 import static io.lumeo.problem.ProblemCode.EXTENSION_FAILED;
 import static io.lumeo.problem.ProblemCode.GROUP_CANNOT_EXTEND;
@@ -423,7 +424,10 @@ public final class AutoExtendRun {
   private void blocked(AutoExtendCandidate item, AutoExtendDecision.Blocked blocked)
       throws IOException {
     forbidden += blocked.missingBytes() == 0 ? 1 : 0;
-    var help = blocked.suggestions();
+    var help = new ArrayList<>(blocked.suggestions());
+    if (blocked.missingBytes() > 0 && !item.yielding().isEmpty()) {
+      help.add("lower snapshot.store or retention.minKeep, for which space is set aside");
+    }
     var reason = blocked.reason() + (help.isEmpty() ? "" : "; " + String.join(", or ", help));
     // The problem of a half-grown volume already says why its file system cannot grow.
     if (!halfGrown.contains(item.name()) || !item.facts().health().isOk()) {

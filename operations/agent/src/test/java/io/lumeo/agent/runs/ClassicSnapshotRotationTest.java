@@ -1,5 +1,8 @@
 package io.lumeo.agent.runs;
 
+import io.lumeo.problem.ProblemCode;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.AgentFixture;
@@ -250,6 +253,29 @@ class ClassicSnapshotRotationTest {
     apply(new Change.Trash(oldest, Duration.ofDays(7)));
     assertThat(grow().result()).isEqualTo(JobRunRecord.Result.REFUSED);
     assertThat(system.contents().snapshotsOf(origin)).hasSize(3);
+  }
+
+  /// The volume would grow to 12 GiB, and three stores then need 7.2 GiB.
+  @ParameterizedTest
+  @CsvSource({"15, 10, 10", "18, 10.6, 10.7", "21, 12, 12"})
+  void originGrowsOnlyAsFarAsItsSnapshotsCanStillRotate(int groupGib, double least, double most)
+      throws Exception {
+    createGroup(groupGib);
+    system.write(origin, 9 * GIB);
+    configure(7, DELETE, GROWTH);
+    days(2);
+    grow();
+
+    assertThat((double) system.contents().volume(origin).orElseThrow().sizeBytes() / GIB)
+        .isBetween(least, most);
+    if (most == 10) {
+      assertThat(fixture.records("snapshot.purge")).isEmpty();
+      assertThat(fixture.problems().of("host"))
+          .anyMatch(problem -> problem.code() == ProblemCode.EXTENSION_FAILED);
+    } else {
+      days(5);
+      assertThat(fixture.results("snapshot.create")).hasSize(8).containsOnly(AuditResult.DONE);
+    }
   }
 
   @Test
