@@ -51,6 +51,10 @@ public final class AutoExtendRun {
   /// File system overhead is less than that.
   private static final int SUSPICIOUS_PART = 10;
 
+  /// The time before snapshots yield again to a volume whose extension then failed.
+  private static final Duration YIELD_PAUSE = Duration.ofDays(1);
+
+  private static final String PURGE = "snapshot.purge";
   private static final String FILL = "grow.fill";
   private static final String DELEGATE = "grow.delegate";
 
@@ -177,18 +181,26 @@ public final class AutoExtendRun {
     }
     var store = inventory.volume(item.uuid()).orElseThrow();
     var other = new ClassicSnapshotRotation(context, inventory).forGrowth(store);
-    return other.isPresent() && delete(item, other.get(), decision.reason());
+    return other.isPresent() && delete(item, other.get(), decision.reason(), false);
   }
 
-  private boolean delete(AutoExtendCandidate item, Volume snapshot, String reason)
+  /// Purges a snapshot. Success is not yet an extension, so it ends neither the backoff nor the
+  /// problem.
+  ///
+  /// @param isLast whether it is the last that yields to `item`, which the record then targets too
+  private boolean delete(AutoExtendCandidate item, Volume snapshot, String reason, boolean isLast)
       throws IOException {
     var intent =
-        intent(item, "snapshot.purge")
-            .withTargets(List.of(snapshot.uuid()))
+        intent(item, PURGE)
+            .withTargets(isLast ? List.of(snapshot.uuid(), item.uuid()) : List.of(snapshot.uuid()))
             .withName(snapshot.name());
     var change = new Change.Delete(snapshot.uuid(), VolumeTags.isInTrash(snapshot.tags()));
-    var result = recordResult(item, context.attempt(intent, change, reason));
-    reportFailure(item, result, reason);
+    var result = context.attempt(intent, change, reason);
+    if (result.isSuccess()) {
+      report.add(item.name(), result);
+    } else {
+      reportFailure(item, recordResult(item, result), reason);
+    }
     return result.isSuccess();
   }
 
@@ -253,10 +265,18 @@ public final class AutoExtendRun {
       resize(item, grow);
       return;
     }
+    if (hasYieldedInVain(item)) {
+      var reason =
+          "%s; the last extension failed after its snapshots were deleted, so they yield only once a day"
+              .formatted(grow.reason());
+      var help = "find the cause in the audit log, then delete the snapshots to retry at once";
+      blocked(item, new AutoExtendDecision.Blocked(0, reason, List.of(help)));
+      return;
+    }
     var reason = grow.reason() + "; snapshot.onOriginGrowth is 'delete'";
-    for (var snapshot :
-        item.yielding().stream().sorted(ClassicSnapshotRotation.OLDEST_FIRST).toList()) {
-      if (!delete(item, snapshot, reason)) {
+    var snapshots = item.yielding().stream().sorted(ClassicSnapshotRotation.OLDEST_FIRST).toList();
+    for (var snapshot : snapshots) {
+      if (!delete(item, snapshot, reason, snapshot.equals(snapshots.getLast()))) {
         return;
       }
     }
@@ -264,6 +284,16 @@ public final class AutoExtendRun {
       resize(item, grow);
       replaceSnapshots(item);
     }
+  }
+
+  /// Whether a volume recently lost all its snapshots without being extended. The audit log keeps
+  /// this across restarts.
+  private boolean hasYieldedInVain(AutoExtendCandidate item) {
+    long extended = lastDone(item, item.verb()).map(AuditRecord::sequence).orElse(0L);
+    return lastDone(item, PURGE)
+        .filter(it -> it.sequence() > extended)
+        .filter(it -> !it.time().isAfter(now) && it.time().plus(YIELD_PAUSE).isAfter(now))
+        .isPresent();
   }
 
   /// Runs the policies whose snapshots have yielded, so that the volume does not stay unprotected

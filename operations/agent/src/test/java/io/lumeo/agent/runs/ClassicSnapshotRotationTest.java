@@ -1,5 +1,8 @@
 package io.lumeo.agent.runs;
 
+import io.lumeo.storage.plan.PlanOutcome;
+import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.problem.ProblemCode;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -276,6 +279,40 @@ class ClassicSnapshotRotationTest {
       days(5);
       assertThat(fixture.results("snapshot.create")).hasSize(8).containsOnly(AuditResult.DONE);
     }
+  }
+
+  @Test
+  void snapshotsYieldOnceADayToAnExtensionThatKeepsFailing() throws Exception {
+    system.write(origin, 9 * GIB);
+    configure(7, DELETE, GROWTH);
+    days(1);
+    var failing =
+        new ForwardingStorageSystem(system) {
+          @Override
+          public PlanOutcome apply(Plan plan, ProgressMonitor progress)
+              throws StorageSystemException {
+            if (plan.change() instanceof Change.ExtendVolume) {
+              throw new StorageSystemException.CommandFailed("lvextend failed");
+            }
+            return super.apply(plan, progress);
+          }
+        };
+    for (var hour = 0; hour < 30; hour++) {
+      fixture.time.pass(Duration.ofHours(1));
+      new AutoExtendRun(fixture.on(AgentFixture.host(failing))).run(system.inventory());
+      assertThat(valid()).hasSize(1);
+      assertThat(fixture.records("snapshot.purge")).hasSize(1 + hour / 24);
+      assertThat(fixture.problems().of("host"))
+          .anyMatch(problem -> problem.code() == ProblemCode.EXTENSION_FAILED);
+    }
+
+    // A successful extension does not delay the next one.
+    fixture.time.pass(Duration.ofDays(1));
+    assertThat(grow().result()).isEqualTo(JobRunRecord.Result.DONE);
+    fixture.time.pass(Duration.ofHours(1));
+    system.write(origin, 5 * GIB / 4);
+    assertThat(grow().result()).isEqualTo(JobRunRecord.Result.DONE);
+    assertThat(valid().getFirst().sizeBytes()).isGreaterThan(12 * GIB);
   }
 
   @Test
