@@ -219,6 +219,16 @@ public record AutoExtendCandidate(
     return decision instanceof AutoExtendDecision.Blocked blocked && blocked.missingBytes() > 0;
   }
 
+  /// Whether it would be extended if its volume group had `moreBytes` more free space.
+  boolean canGrowWith(long moreBytes) {
+    var space = facts.backingSpace();
+    var wider =
+        new AutoExtendInputs.BackingSpace(
+            space.sizeBytes(), space.freeBytes() + moreBytes, space.unitBytes(), space.copies(), space.spareMetadataBytes(), List.of());
+    return AutoExtendPolicy.decide(with(facts.usage(), wider, null), rule, Instant.EPOCH)
+        instanceof AutoExtendDecision.Grow;
+  }
+
   /// The change that makes it `toBytes` large.
   Change change(long toBytes) {
     return switch (facts.target()) {

@@ -163,7 +163,7 @@ public final class AutoExtendRun {
           item.settings().spareDevices().isEmpty()
               ? found.get().withHistoryAndSpares(lastGrownAt, List.of()).decide(now)
               : spares.decide(found.get(), current, lastGrownAt, now);
-      if (!freeSpaceForStore(found.get(), current, decision)) {
+      if (!freeSpace(found.get(), current, decision)) {
         execute(found.get(), decision);
       } else if (!context.isDry()) {
         run(item, inventory);
@@ -171,16 +171,18 @@ public final class AutoExtendRun {
     }
   }
 
-  /// Deletes one snapshot, if [ClassicSnapshotRotation] offers any, so that a store can grow.
-  private boolean freeSpaceForStore(
+  /// Deletes one snapshot, if [ClassicSnapshotRotation] offers any, so that an object can grow.
+  private boolean freeSpace(
       AutoExtendCandidate item, Inventory inventory, AutoExtendDecision decision)
       throws IOException {
-    if (item.facts().target() != AutoExtendTargetKind.SNAPSHOT_STORE
-        || !item.lacksSpace(decision)) {
+    if (!item.lacksSpace(decision)) {
       return false;
     }
-    var store = inventory.volume(item.uuid()).orElseThrow();
-    var other = new ClassicSnapshotRotation(context, inventory).forGrowth(store);
+    var rotation = new ClassicSnapshotRotation(context, inventory);
+    var other =
+        item.facts().target() == AutoExtendTargetKind.SNAPSHOT_STORE
+            ? rotation.forGrowth(inventory.volume(item.uuid()).orElseThrow())
+            : rotation.forLiveData(item);
     return other.isPresent() && delete(item, other.get(), decision.reason(), false);
   }
 

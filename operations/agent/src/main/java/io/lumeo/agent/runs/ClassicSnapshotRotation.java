@@ -21,8 +21,8 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/// Chooses the classic snapshots that make way for a new snapshot or a growing store. It changes
-/// nothing.
+/// Chooses the classic snapshots that make way for a new snapshot, or for a growing store, pool or
+/// volume. It changes nothing.
 ///
 /// Invalid snapshots and those in the trash go first. A valid one goes only if its volume keeps the
 /// policy's minimum, which is at least one. So rotation never leaves a volume without a valid
@@ -110,6 +110,24 @@ record ClassicSnapshotRotation(JobRunContext context, Inventory inventory) {
             .stream()
             .filter(it -> OLDEST_FIRST.compare(it, snapshot) < 0);
     return Stream.concat(dispensable(snapshot.pool()).stream(), older).findFirst();
+  }
+
+  /// Returns the next snapshot to delete for the growth of a pool or volume, whose writes would
+  /// otherwise fail; empty if deleting all that may go would not let it grow.
+  Optional<Volume> forLiveData(AutoExtendCandidate item) {
+    var valid =
+        context.configuration().policies().stream()
+            .filter(PolicySettings::enabled)
+            .flatMap(it -> aboveMinimum(ResolvedPolicy.of(it), item.group(), OLDEST_FIRST).stream())
+            .sorted(OLDEST_FIRST);
+    // The space of the snapshots that yield to it is already counted.
+    var all =
+        Stream.concat(dispensable(item.group()).stream(), valid)
+            .filter(it -> !item.uuid().equals(it.origin()))
+            .toList();
+    return item.canGrowWith(all.stream().mapToLong(ClassicSnapshotRotation::storeBytes).sum())
+        ? all.stream().findFirst()
+        : Optional.empty();
   }
 
   /// The snapshots of active policies that are invalid, or that retention moved to the trash.

@@ -1,5 +1,6 @@
 package io.lumeo.agent.runs;
 
+import org.junit.jupiter.params.provider.ValueSource;
 import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.ForwardingStorageSystem;
@@ -313,6 +314,29 @@ class ClassicSnapshotRotationTest {
     system.write(origin, 5 * GIB / 4);
     assertThat(grow().result()).isEqualTo(JobRunRecord.Result.DONE);
     assertThat(valid().getFirst().sizeBytes()).isGreaterThan(12 * GIB);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"pool", "volume"})
+  void liveDataDisplacesTheOldestSnapshotsDownToTheMinimum(String target) throws Exception {
+    createGroup(31);
+    var isPool = target.equals("pool");
+    var live =
+        isPool
+            ? system.thinPool("vg0", "live", 10 * GIB, GIB / 16).thinVolume("live", "y", 50 * GIB)
+            : system.thickVolume("vg0", "live", 10 * GIB);
+    configure(4, "", "growth: [{name: g, %s: vg0/live, coolDown: 0s}]\n".formatted(target));
+    days(4);
+    var taken = valid().stream().map(Volume::uuid).toList();
+    system.write(live, 19 * GIB / 2);
+
+    assertThat(grow().result()).isEqualTo(JobRunRecord.Result.DONE);
+    assertThat(valid()).extracting(Volume::uuid).isEqualTo(taken.subList(1, 4));
+    for (var i = 0; i < 4; i++) {
+      system.write(live, 2 * GIB);
+      grow();
+    }
+    assertThat(valid()).extracting(Volume::uuid).isEqualTo(taken.subList(2, 4));
   }
 
   @Test
