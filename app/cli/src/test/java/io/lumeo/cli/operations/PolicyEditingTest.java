@@ -1,5 +1,6 @@
 package io.lumeo.cli.operations;
 
+import java.util.regex.Pattern;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.lvm.HostFixture;
@@ -154,6 +155,38 @@ class PolicyEditingTest {
     lumeo.fails(2, "snapshot.perOrigin is 7", "config apply");
     lumeo.ok("policy pause logs");
     lumeo.fails(2, "snapshot.perOrigin is 7", "policy resume logs");
+  }
+
+  @Test
+  void spaceRefusalNamesAStoreThatFitsAndApplyRefusesOnlyNewObstacles() throws IOException {
+    lumeo.environment.remove("LUMEO_DIR");
+    var file = directory.resolve("lumeo.yaml");
+    var main =
+        "state: %1$s/state\naudit: {file: %1$s/audit.jsonl}\nhosts: [{name: here, kind: lvm}]\n"
+            .formatted(directory);
+    Files.writeString(file, main);
+    var add = "policy add vg/data --daily --keep 60 --per-origin 64 --store ";
+    var refusal = lumeo.run((add + "100%").split(" ", -1)).err();
+    var named = Pattern.compile("--store (\\d+)% fits").matcher(refusal);
+    assertThat(named.find()).as(refusal).isTrue();
+    var percent = Integer.parseInt(named.group(1));
+    lumeo.fails(2, named.group(), add + (percent + 1) + "%");
+    assertThat(lumeo.run((add + percent + "%").split(" ", -1)).exitCode()).isZero();
+
+    lumeo.host.thick("large", 100);
+    Files.writeString(file, main + "trash: {thin: 2d}\n");
+    lumeo.fails(2, "more in volume group vg", "config check");
+    var applied = lumeo.run("config", "apply");
+    assertThat(applied.exitCode()).isZero();
+    assertThat(applied.err()).contains("more in volume group vg");
+
+    // The shortage may shrink, although its message changes, but not grow.
+    assertThat(lumeo.run("policy", "set", "data", "--keep", "59").exitCode()).isZero();
+    lumeo.fails(2, "more in volume group vg", "policy set data --keep 60");
+    Files.writeString(
+        file,
+        main + "policies: [{id: logs, volumes: [{name: logs}], schedule: '@daily', retention: {daily: 2, weekly: 0, monthly: 0}}]\n");
+    lumeo.fails(2, "more in volume group vg", "config apply");
   }
 
   @Test

@@ -1,5 +1,11 @@
 package io.lumeo.agent.validation;
 
+import java.util.Collections;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import io.lumeo.policies.SnapshotCowSize;
+import io.lumeo.policies.SizeOrPercent;
+import io.lumeo.agent.validation.IneffectiveSetting.Kind;
 import io.lumeo.agent.runs.AutoExtendCandidate;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.VolumeSelection;
@@ -48,7 +54,7 @@ final class PolicyFeasibilityCheck {
   private void checkLimit(ResolvedPolicy policy, int count) {
     if (count >= policy.retention().limit()) {
       reject(
-          policy,
+          policy, Kind.RETENTION_LIMIT, "", count - policy.retention().limit(),
           "on its schedule it would reach its retention.limit of %d snapshots and stop; shorten retention.within, or raise retention.limit"
               .formatted(policy.retention().limit()));
     }
@@ -60,14 +66,14 @@ final class PolicyFeasibilityCheck {
       policy.volumes(inventory.system(), inventory).forEach(it -> checkKind(policy, inventory, it));
       for (var origin : ClassicSnapshotCost.origins(policy, inventory)) {
         classic.computeIfAbsent(origin, _ -> new ArrayList<>()).add(policy);
-        checkTransfers(policy, inventory.nameOf(origin));
+        checkTransfers(policy, inventory, origin);
         checkGrowth(policy, inventory, origin);
       }
     }
     // The space for a count that is rejected anyway would only distract.
     var allowed = new LinkedHashMap<Volume, List<ResolvedPolicy>>();
     classic.forEach((origin, policies) -> {
-      if (checkCount(inventory.nameOf(origin), policies)) {
+      if (checkCount(inventory, origin, policies)) {
         allowed.put(origin, policies);
       }
     });
@@ -79,24 +85,24 @@ final class PolicyFeasibilityCheck {
     var name = inventory.nameOf(volume);
     if (kind == SnapshotSettings.Kind.THIN && volume.supports(StorageCapability.CLASSIC_SNAPSHOT)) {
       reject(
-          policy,
+          policy, Kind.SNAPSHOT_KIND, volume.uuid(), 0,
           "'%s' is not thin; set snapshot.kind to 'auto', or list the volume under 'except'"
               .formatted(name));
     } else if (kind == SnapshotSettings.Kind.CLASSIC
         && volume.supports(StorageCapability.THIN_SNAPSHOT)) {
       reject(
-          policy,
+          policy, Kind.SNAPSHOT_KIND, volume.uuid(), 0,
           "'%s' is thin and takes no classic snapshots; set snapshot.kind to 'auto'"
               .formatted(name));
     }
   }
 
-  private void checkTransfers(ResolvedPolicy policy, String name) {
+  private void checkTransfers(ResolvedPolicy policy, Inventory inventory, Volume origin) {
     if (!policy.settings().copies().isEmpty() || !policy.settings().backups().isEmpty()) {
       reject(
-          policy,
+          policy, Kind.CLASSIC_TRANSFER, origin.uuid(), 0,
           "'%s' is not thin, and classic snapshots cannot be replicated or backed up; give it a policy without copies and backups, or move its data to a thin volume"
-              .formatted(name));
+              .formatted(inventory.nameOf(origin)));
     }
   }
 
@@ -104,58 +110,63 @@ final class PolicyFeasibilityCheck {
     if (policy.settings().snapshot().onOriginGrowth().isPresent()) {
       return;
     }
-    growthRule(inventory, origin)
+    var mounts =
+        origin.fileSystem() == null ? List.<String>of() : origin.fileSystem().mountPoints();
+    var name = inventory.nameOf(origin);
+    var certain = growthRule(inventory, name, mounts::contains);
+    // A volume that is not mounted may be later, or never, like the disk of a virtual machine.
+    certain
+        .or(() -> growthRule(inventory, name, _ -> mounts.isEmpty()))
         .ifPresent(rule ->
             reject(
                 policy,
-                "LVM cannot extend '%s' for growth rule '%s' while it has classic snapshots; set the policy's snapshot.onOriginGrowth (--on-origin-growth) to 'delete' to give up the snapshots when the volume must grow, or to 'keep' to let the volume fill up"
-                    .formatted(inventory.nameOf(origin), rule.name())));
+                certain.isPresent() ? Kind.GROWTH_CONFLICT : Kind.POSSIBLE_GROWTH_CONFLICT,
+                origin.uuid(),
+                0,
+                "%sLVM cannot extend '%s' for growth rule '%s' while it has classic snapshots; set the policy's snapshot.onOriginGrowth (--on-origin-growth) to 'delete' to give up the snapshots when the volume must grow, or to 'keep' to let the volume fill up"
+                    .formatted(certain.isPresent() ? "" : "if it is mounted at the rule's mount point, ", name, rule.name())));
   }
 
-  /// A volume that is not mounted now may be later, so its mount point is not compared.
-  private Optional<GrowthSettings> growthRule(Inventory inventory, Volume volume) {
-    var mounts =
-        volume.fileSystem() == null ? List.<String>of() : volume.fileSystem().mountPoints();
+  private Optional<GrowthSettings> growthRule(
+      Inventory inventory, String volume, Predicate<String> isMountedAt) {
     return configuration.growth().stream()
         .filter(rule ->
             rule.host().matches(inventory.system())
                 && rule.target() instanceof GrowthSettings.VolumeTarget target
-                && target.glob().matchesPath(inventory.nameOf(volume))
-                && (mounts.isEmpty()
-                    || target.mountPoint().stream().allMatch(it -> mounts.contains(it.toString()))))
+                && target.glob().matchesPath(volume)
+                && target.mountPoint().stream().allMatch(it -> isMountedAt.test(it.toString())))
         .findFirst();
   }
 
   /// The snapshots of all policies slow the same writes, so they count together, against the
   /// highest of their limits. Each policy also rotates within its own.
-  private boolean checkCount(String name, List<ResolvedPolicy> policies) {
+  private boolean checkCount(Inventory inventory, Volume origin, List<ResolvedPolicy> policies) {
+    var name = inventory.nameOf(origin);
     var before = found.size();
     for (var policy : policies) {
       if (kept(policy) > perOrigin(policy)) {
-        rejectCount(policy, "it keeps", kept(policy), name, perOrigin(policy));
+        reject(policy, Kind.SNAPSHOT_COUNT, origin.uuid(), kept(policy) - perOrigin(policy), tooMany(policy, "it keeps", kept(policy), name, perOrigin(policy)));
       }
     }
     var total = policies.stream().mapToInt(this::kept).sum();
     var limit = policies.stream().mapToInt(PolicyFeasibilityCheck::perOrigin).max().orElseThrow();
     if (found.size() == before && total > limit) {
       var ids = policies.stream().map(ResolvedPolicy::id).collect(Collectors.joining(" and "));
-      rejectCount(policies.getLast(), "policies %s keep".formatted(ids), total, name, limit);
+      reject(policies.getLast(), Kind.TOTAL_SNAPSHOT_COUNT, origin.uuid(), total - limit, tooMany(policies.getLast(), "policies %s keep".formatted(ids), total, name, limit));
     }
     return found.size() == before;
   }
 
-  private void rejectCount(ResolvedPolicy policy, String who, int count, String name, int limit) {
-    reject(
-        policy,
-        "%s up to %d classic snapshots of '%s' (%s), but snapshot.perOrigin is %d, because each one adds a copy to the first write of a block; keep fewer (--keep), raise snapshot.perOrigin (--per-origin), or use a thin volume"
-            .formatted(who, count, name, String.join(", ", policy.retention().describe()), limit));
+  private static String tooMany(ResolvedPolicy policy, String who, int count, String name, int limit) {
+    return         "%s up to %d classic snapshots of '%s' (%s), but snapshot.perOrigin is %d, because each one adds a copy to the first write of a block; keep fewer (--keep), raise snapshot.perOrigin (--per-origin), or use a thin volume"
+            .formatted(who, count, name, String.join(", ", policy.retention().describe()), limit);
   }
 
   /// The stores that do not exist yet must fit at their initial size. A policy that is at its
   /// minimum cannot delete first, so it needs one more.
   private void checkSpace(
       Inventory inventory, Pool group, Map<Volume, List<ResolvedPolicy>> classic) {
-    var missing = new LinkedHashMap<ResolvedPolicy, Long>();
+    var missing = new LinkedHashMap<ResolvedPolicy, List<Volume>>(); // an origin for each store
     classic.forEach((origin, policies) -> {
       if (origin.pool().equals(group.uuid())) {
         for (var policy : policies) {
@@ -166,30 +177,57 @@ final class PolicyFeasibilityCheck {
                   .filter(it -> !VolumeTags.isHeld(it.tags()))
                   .count();
           if (existing < stores) {
-            var bytes =
-                policy
-                    .settings()
-                    .snapshot()
-                    .initialStoreBytes(origin.sizeBytes(), group.unitBytes());
-            missing.merge(policy, (stores - existing) * bytes, Long::sum);
+            missing
+                .computeIfAbsent(policy, _ -> new ArrayList<>())
+                .addAll(Collections.nCopies((int) (stores - existing), origin));
           }
         }
       }
     });
-    var needed = missing.values().stream().mapToLong(bytes -> bytes).sum();
+    var needed =
+        missing.entrySet().stream()
+            .mapToLong(it -> storeBytes(it.getKey(), it.getValue(), group))
+            .sum();
     var reserve = AutoExtendCandidate.MIN_RESERVE;
     var available =
         Math.max(0, group.data().freeBytes() - reserve.toBytes(group.data().sizeBytes()));
     if (needed > available) {
+      var policy = missing.lastEntry().getKey();
+      var origins = missing.lastEntry().getValue();
+      var left = available - needed + storeBytes(policy, origins, group);
+      var smaller =
+          IntStream.iterate(100, percent -> percent > 0, percent -> percent - 1)
+              .filter(percent -> storeBytes(percent, origins, group) <= left)
+              .mapToObj(percent -> "lower snapshot.store (--store %d%% fits), ".formatted(percent))
+              .findFirst()
+              .orElse("");
       reject(
-          missing.lastEntry().getKey(),
-          "the stores of the classic snapshots to be kept need %s more in volume group %s, which has %s free beyond its reserve of %s; keep fewer (--keep), lower snapshot.store (--store), or add a device"
+          policy,
+          Kind.TOTAL_STORE_SPACE,
+          group.uuid(),
+          needed - available,
+          "the stores of the classic snapshots to be kept need %s more in volume group %s, which has %s free beyond its reserve of %s; keep fewer (--keep), %sor add a device"
               .formatted(
                   HumanFormat.approximateBytes(needed),
                   group.name(),
                   HumanFormat.approximateBytes(available),
-                  reserve.format()));
+                  reserve.format(),
+                  smaller));
     }
+  }
+
+  private static long storeBytes(ResolvedPolicy policy, List<Volume> origins, Pool group) {
+    var settings = policy.settings().snapshot();
+    return origins.stream()
+        .mapToLong(it -> settings.initialStoreBytes(it.sizeBytes(), group.unitBytes()))
+        .sum();
+  }
+
+  private static long storeBytes(int percent, List<Volume> origins, Pool group) {
+    var size = new SizeOrPercent.Percent(percent);
+    return origins.stream()
+        .mapToLong(it -> SnapshotCowSize.initial(it.sizeBytes(), size, null, group.unitBytes()))
+        .sum();
   }
 
   private int kept(ResolvedPolicy policy) {
@@ -200,7 +238,8 @@ final class PolicyFeasibilityCheck {
     return policy.settings().snapshot().perOrigin();
   }
 
-  private void reject(ResolvedPolicy policy, String reason) {
-    found.add(new IneffectiveSetting("policy '%s'".formatted(policy.id()), reason, true));
+  private void reject(ResolvedPolicy policy, Kind kind, String object, long excess, String reason) {
+    var setting = new IneffectiveSetting.Setting(IneffectiveSetting.Section.POLICY, policy.id());
+    found.add(new IneffectiveSetting(setting, kind, object, excess, reason));
   }
 }

@@ -340,6 +340,19 @@ class ClassicSnapshotRotationTest {
   }
 
   @Test
+  void mountPointRuleOnlyWarnsAboutAVolumeThatIsNotMounted() {
+    system.setMounted(origin, false);
+    var policies = "policies:\n" + policy("p", 7, "");
+    var rule = "growth: [{name: g, volume: vg0/*, mountPoint: /srv}]\n";
+
+    assertThat(IneffectiveSetting.in(fixture.configure(policies + rule), List.of(system.contents())))
+        .noneMatch(IneffectiveSetting::isPermanent)
+        .anyMatch(it -> it.message().startsWith("policy 'p' may conflict with a growth rule"));
+    assertThat(obstacles(policies + GROWTH))
+        .anyMatch(it -> it.startsWith("policy 'p' cannot take effect"));
+  }
+
+  @Test
   void whatCannotWorkIsFoundWithTheWayOut() {
     var head = "policies:\n";
     assertThat(obstacles(head + policy("p", 7, ""))).isEmpty();

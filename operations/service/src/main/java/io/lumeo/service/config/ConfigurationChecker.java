@@ -1,5 +1,6 @@
 package io.lumeo.service.config;
 
+import java.util.Optional;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.validation.ClassicSnapshotCost;
 import io.lumeo.agent.validation.IneffectiveSetting;
@@ -27,13 +28,19 @@ public record ConfigurationChecker(ServiceContext context) {
   /// Checks all settings. A volume that is not there or not mounted yet, as during setup or boot,
   /// is only a warning.
   ///
+  /// @param applied the active configuration, whose obstacles are only warnings too; empty to
+  ///   reject all
   /// @return the write cost of each policy that takes classic snapshots
   /// @throws StorageException.InvalidArgument if a setting cannot work
-  public List<String> checkAll(Configuration configuration) throws StorageException {
+  public List<String> checkAll(Configuration configuration, Optional<Configuration> applied) throws StorageException {
     var inventories = read(configuration, host -> isUsed(host, configuration, _ -> true));
-    var found = IneffectiveSetting.in(configuration, inventories);
-    found.stream().filter(it -> !it.isPermanent()).forEach(it -> context.warn(it.message()));
-    reject(found.stream().filter(IneffectiveSetting::isPermanent).toList());
+    var known = applied.map(it -> obstaclesBefore(it, inventories)).orElse(List.of());
+    var found =
+        IneffectiveSetting.in(configuration, inventories).stream()
+            .collect(Collectors.partitioningBy(
+                it -> it.isPermanent() && known.stream().noneMatch(it::isCoveredBy)));
+    found.getOrDefault(false, List.of()).forEach(it -> context.warn(it.message()));
+    reject(found.getOrDefault(true, List.of()));
     return costs(configuration.policies().stream(), inventories);
   }
 
@@ -44,7 +51,11 @@ public record ConfigurationChecker(ServiceContext context) {
   /// @throws StorageException.InvalidArgument if the edit causes a setting not to work
   public List<String> checkEdit(Configuration before, Configuration after) throws StorageException {
     var inventories = read(after, host -> isAffected(host, before, after));
-    reject(newObstacles(before, after, inventories));
+    var found = newObstacles(before, after, inventories);
+    reject(found.stream().filter(IneffectiveSetting::isPermanent).toList());
+    found.stream()
+        .filter(it -> it.kind() == IneffectiveSetting.Kind.POSSIBLE_GROWTH_CONFLICT)
+        .forEach(it -> context.warn(it.message()));
     return costs(
         after.policies().stream().filter(it -> !before.policies().contains(it)), inventories);
   }
@@ -54,21 +65,24 @@ public record ConfigurationChecker(ServiceContext context) {
   List<IneffectiveSetting> previewEdit(Configuration before, Configuration after) {
     var inventories =
         read(before, host -> after.hosts().contains(host) && isAffected(host, before, after));
-    return newObstacles(before, after, inventories);
+    return newObstacles(before, after, inventories).stream().filter(IneffectiveSetting::isPermanent).toList();
   }
 
   private static List<IneffectiveSetting> newObstacles(
       Configuration before, Configuration after, List<Inventory> inventories) {
-    var known =
-        IneffectiveSetting.in(
-            before,
-            inventories.stream()
-                .filter(
-                    it -> before.hosts().stream().anyMatch(host -> host.name().equals(it.system())))
-                .toList());
+    var known = obstaclesBefore(before, inventories);
     return IneffectiveSetting.in(after, inventories).stream()
-        .filter(it -> it.isPermanent() && !known.contains(it))
+        .filter(it -> known.stream().noneMatch(it::isCoveredBy))
         .toList();
+  }
+
+  private static List<IneffectiveSetting> obstaclesBefore(
+      Configuration before, List<Inventory> inventories) {
+    return IneffectiveSetting.in(
+        before,
+        inventories.stream()
+            .filter(it -> before.hosts().stream().anyMatch(host -> host.name().equals(it.system())))
+            .toList());
   }
 
   private static boolean isAffected(HostSettings host, Configuration before, Configuration after) {

@@ -1,5 +1,6 @@
 package io.lumeo.service.config;
 
+import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.agent.process.SignalHandlers;
 import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
@@ -69,6 +70,20 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
   /// The first edit of a pool's configuration writes its file.
   private ConfigurationFile current() {
     return Files.exists(file.path()) ? new ConfigurationFile(file.path()) : file;
+  }
+
+  /// Returns the latest version in the state database of `current`; empty if there is none, or this
+  /// release cannot parse it.
+  ///
+  /// @throws IOException if the history cannot be read
+  public Optional<Configuration> lastApplied(Configuration current) throws IOException {
+    return environment
+        .query(current, "configuration", database -> ConfigurationHistory.view(database).latestSources())
+        .flatMap(sources -> sources)
+        .flatMap(sources ->
+            new ConfigurationReader().read(sources) instanceof ConfigParseResult.Valid(var applied)
+                ? Optional.of(applied)
+                : Optional.empty());
   }
 
   /// The active version, if it consists of exactly these sources.

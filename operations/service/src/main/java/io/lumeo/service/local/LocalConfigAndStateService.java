@@ -91,7 +91,7 @@ public record LocalConfigAndStateService(LocalServiceContext context) {
     var file = context.file();
     return switch (new ConfigurationReader().read(file.sources())) {
       case ConfigParseResult.Valid(var configuration) -> {
-        new ConfigurationChecker(context).checkAll(configuration).forEach(context::warn);
+        new ConfigurationChecker(context).checkAll(configuration, Optional.empty()).forEach(context::warn);
         yield ConfigurationSummary.of(file.path(), configuration);
       }
       case ConfigParseResult.Invalid(var found) -> {
@@ -108,13 +108,14 @@ public record LocalConfigAndStateService(LocalServiceContext context) {
     return context.file().path();
   }
 
-  /// Activates the files as they are.
+  /// Activates the files as they are. Only obstacles that the active version lacks prevent that.
   ///
   /// @return the active version; empty if a dry run would change it
   /// @throws IOException if the new configuration is invalid or cannot be written or activated
   public Optional<Version> apply(String reason) throws IOException {
     var store = context.configurationStore("");
-    new ConfigurationChecker(context).checkAll(store.parse(store.sources())).forEach(context::warn);
+    var configuration = store.parse(store.sources());
+    new ConfigurationChecker(context).checkAll(configuration, store.lastApplied(configuration)).forEach(context::warn);
     return context.dryRun()
         ? store.latestIfSame(store.sources())
         : Optional.of(store.apply(reason));
