@@ -1,13 +1,14 @@
 package io.lumeo.cli.operations;
 
-import java.util.regex.Pattern;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.lvm.HostFixture;
+import io.lumeo.lvm.SimulatedHost;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,12 +19,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PolicyEditingTest {
   @TempDir Path directory;
 
+  private final SimulatedHost host = HostFixture.example();
   private HostFixture lumeo;
   private Path pool;
 
   @BeforeEach
   void make() {
-    lumeo = new HostFixture(directory, HostFixture.example());
+    lumeo = new HostFixture(directory, host);
     pool = directory.resolve("demo");
     lumeo.ok("pool create --data-size 32M --dir " + pool);
     lumeo.ok("volume create photos 8M --dir " + pool);
@@ -173,7 +175,7 @@ class PolicyEditingTest {
     lumeo.fails(2, named.group(), add + (percent + 1) + "%");
     assertThat(lumeo.run((add + percent + "%").split(" ", -1)).exitCode()).isZero();
 
-    lumeo.host.thick("large", 100);
+    host.thick("large", 100);
     Files.writeString(file, main + "trash: {thin: 2d}\n");
     lumeo.fails(2, "more in volume group vg", "config check");
     var applied = lumeo.run("config", "apply");
@@ -185,7 +187,8 @@ class PolicyEditingTest {
     lumeo.fails(2, "more in volume group vg", "policy set data --keep 60");
     Files.writeString(
         file,
-        main + "policies: [{id: logs, volumes: [{name: logs}], schedule: '@daily', retention: {daily: 2, weekly: 0, monthly: 0}}]\n");
+        main
+            + "policies: [{id: logs, volumes: [{name: logs}], schedule: '@daily', retention: {daily: 2, weekly: 0, monthly: 0}}]\n");
     lumeo.fails(2, "more in volume group vg", "config apply");
   }
 

@@ -169,8 +169,7 @@ final class HealthCheckJob implements PeriodicJob {
 
   /// The uuids of what this agent extends.
   private Set<String> extended(Inventory inventory) {
-    return AutoExtendCandidate.of(inventory, configuration.get(), ForecastSource.none())
-        .stream()
+    return AutoExtendCandidate.of(inventory, configuration.get(), ForecastSource.none()).stream()
         .filter(AutoExtendCandidate::isExtendedByLumeo)
         .map(AutoExtendCandidate::uuid)
         .collect(Collectors.toSet());

@@ -1,11 +1,8 @@
 package io.lumeo.agent.runs;
 
-import java.util.function.LongUnaryOperator;
-import java.util.function.Function;
-import java.util.Set;
+import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.JobRunContext;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.agent.ForecastSource;
 import io.lumeo.configuration.settings.GrowthSettings;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.SnapshotSettings;
@@ -29,6 +26,9 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.LongUnaryOperator;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -71,18 +71,32 @@ public record AutoExtendCandidate(
   /// limit the stores of their snapshots, and may let those yield to an origin.
   public static List<AutoExtendCandidate> of(
       Inventory inventory, Configuration configuration, ForecastSource forecasts) {
-    return find(new Finder(inventory.system(), inventory, configuration.growth(), configuration.policies(),
-        origin -> ClassicSnapshotRotation.yieldingToGrowth(inventory, origin, configuration, Set.of(), inventory.takenAt()),
-        forecasts));
+    return find(
+        new Finder(
+            inventory.system(),
+            inventory,
+            configuration.growth(),
+            configuration.policies(),
+            origin ->
+                ClassicSnapshotRotation.yieldingToGrowth(
+                    inventory, origin, configuration, Set.of(), inventory.takenAt()),
+            forecasts));
   }
 
   /// The objects of a run, which also knows the snapshots that are being verified.
   static List<AutoExtendCandidate> of(
       JobRunContext context, Inventory inventory, List<GrowthSettings> settings) {
     var configuration = context.configuration();
-    return find(new Finder(context.name(), inventory, settings, configuration.policies(),
-        origin -> ClassicSnapshotRotation.yieldingToGrowth(inventory, origin, configuration, context.inspected(), context.now()),
-        context.forecasts()));
+    return find(
+        new Finder(
+            context.name(),
+            inventory,
+            settings,
+            configuration.policies(),
+            origin ->
+                ClassicSnapshotRotation.yieldingToGrowth(
+                    inventory, origin, configuration, context.inspected(), context.now()),
+            context.forecasts()));
   }
 
   private static List<AutoExtendCandidate> find(Finder finder) {
@@ -224,7 +238,12 @@ public record AutoExtendCandidate(
     var space = facts.backingSpace();
     var wider =
         new AutoExtendInputs.BackingSpace(
-            space.sizeBytes(), space.freeBytes() + moreBytes, space.unitBytes(), space.copies(), space.spareMetadataBytes(), List.of());
+            space.sizeBytes(),
+            space.freeBytes() + moreBytes,
+            space.unitBytes(),
+            space.copies(),
+            space.spareMetadataBytes(),
+            List.of());
     return AutoExtendPolicy.decide(with(facts.usage(), wider, null), rule, Instant.EPOCH)
         instanceof AutoExtendDecision.Grow;
   }
@@ -350,10 +369,7 @@ public record AutoExtendCandidate(
       var target = isStore ? AutoExtendTargetKind.SNAPSHOT_STORE : AutoExtendTargetKind.FILE_SYSTEM;
       var group = inventory.rootPool(pool);
       var obstacle = isStore ? null : SnapshotAdmissionChecker.obstacleToGrowth(inventory, volume);
-      var yielding =
-          obstacle == null
-              ? List.<Volume>of()
-              : yieldingTo.apply(volume);
+      var yielding = obstacle == null ? List.<Volume>of() : yieldingTo.apply(volume);
       var freedBytes = yielding.isEmpty() ? 0 : freedBytes(settings, pool, volume, yielding);
       var headroom =
           pool.isThin() ? unlimited(group) : headroom(pool, volume.layout(), 0, freedBytes);
@@ -382,7 +398,8 @@ public record AutoExtendCandidate(
 
     /// The space that an origin gains when its snapshots yield; it may be negative. Their policies
     /// must still be able to rotate at the largest size that the origin can then reach.
-    private long freedBytes(GrowthSettings settings, Pool group, Volume origin, List<Volume> yielding) {
+    private long freedBytes(
+        GrowthSettings settings, Pool group, Volume origin, List<Volume> yielding) {
       var owners =
           yielding.stream()
               .flatMap(it -> ClassicSnapshotRotation.policyOf(it, policies).stream())
@@ -394,7 +411,8 @@ public record AutoExtendCandidate(
               owners.stream()
                   .mapToLong(it ->
                       (it.retention().minimum() + 1)
-                          * it.snapshot().initialStoreBytes(origin.sizeBytes() + extents * unit, unit))
+                          * it.snapshot()
+                              .initialStoreBytes(origin.sizeBytes() + extents * unit, unit))
                   .sum();
       var oldStores = yielding.stream().mapToLong(ClassicSnapshotRotation::storeBytes).sum();
       var groupBytes = group.data().sizeBytes();
@@ -405,7 +423,8 @@ public record AutoExtendCandidate(
       var tooMany = Math.max(0, available) / unit + 1;
       while (tooMany - fitting > 1) {
         var extents = (fitting + tooMany) / 2;
-        if (extents * unit * origin.layout().copies() + newStores.applyAsLong(extents) <= available) {
+        if (extents * unit * origin.layout().copies() + newStores.applyAsLong(extents)
+            <= available) {
           fitting = extents;
         } else {
           tooMany = extents;

@@ -1,6 +1,5 @@
 package io.lumeo.agent.runs;
 
-import java.util.ArrayList;
 import static io.lumeo.problem.ProblemCode.AUTO_EXTEND_BEYOND_LIMIT;
 import static io.lumeo.problem.ProblemCode.EXTENSION_FAILED;
 import static io.lumeo.problem.ProblemCode.GROUP_CANNOT_EXTEND;
@@ -29,6 +28,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;

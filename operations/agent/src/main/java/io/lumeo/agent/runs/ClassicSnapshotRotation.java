@@ -1,7 +1,7 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.configuration.Configuration;
 import io.lumeo.agent.JobRunContext;
+import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.SnapshotSettings;
 import io.lumeo.policies.AdmissionDecision;
@@ -45,7 +45,11 @@ record ClassicSnapshotRotation(JobRunContext context, Inventory inventory) {
   ///
   /// @param inspected the uuids of the snapshots that are being verified
   static List<Volume> yieldingToGrowth(
-      Inventory inventory, Volume origin, Configuration configuration, Set<String> inspected, Instant now) {
+      Inventory inventory,
+      Volume origin,
+      Configuration configuration,
+      Set<String> inspected,
+      Instant now) {
     var isDeletable = isDeletable(inventory, configuration, inspected, now);
     var snapshots =
         inventory.snapshotsOf(origin.uuid()).stream().filter(it -> isClassic(it)).toList();
@@ -55,7 +59,9 @@ record ClassicSnapshotRotation(JobRunContext context, Inventory inventory) {
                 && policy.snapshot().onOriginGrowth().orElse(null)
                     == SnapshotSettings.OriginGrowth.DELETE;
     return snapshots.stream()
-            .allMatch(it -> isDeletable.test(it) && policyOf(it, configuration.policies()).filter(yields).isPresent())
+            .allMatch(it ->
+                isDeletable.test(it)
+                    && policyOf(it, configuration.policies()).filter(yields).isPresent())
         ? snapshots
         : List.of();
   }

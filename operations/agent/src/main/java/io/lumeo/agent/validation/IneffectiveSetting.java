@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
 /// @param object the uuid of the pool or volume concerned, the name of the system, or empty
 /// @param excess by how many snapshots or bytes a limit is exceeded; 0 for other kinds
 /// @param reason why, and what to do
-public record IneffectiveSetting(Setting setting, Kind kind, String object, long excess, String reason) {
+public record IneffectiveSetting(
+    Setting setting, Kind kind, String object, long excess, String reason) {
   private static final Set<String> GROWABLE = Set.of("ext3", "ext4", "xfs", "btrfs");
 
   /// A named entry of the configuration.
@@ -191,11 +192,17 @@ public record IneffectiveSetting(Setting setting, Kind kind, String object, long
       var name = inventory.nameOf(pool);
       if (owner == null
           || (!pool.supports(StorageCapability.EXTEND_DATA) && pool.health().isOk())) {
-        never(Kind.NOT_EXTENDABLE, pool.uuid(), "'%s' cannot be extended by a rule; add storage to it instead".formatted(name));
+        never(
+            Kind.NOT_EXTENDABLE,
+            pool.uuid(),
+            "'%s' cannot be extended by a rule; add storage to it instead".formatted(name));
       } else if (rule.mode() == GrowthRule.Mode.DELEGATE
           && pool.health().isOk()
           && !pool.supports(StorageCapability.AUTO_EXTEND)) {
-        never(Kind.NOT_DELEGABLE, pool.uuid(), "'%s' cannot extend itself; use mode 'managed'".formatted(name));
+        never(
+            Kind.NOT_DELEGABLE,
+            pool.uuid(),
+            "'%s' cannot extend itself; use mode 'managed'".formatted(name));
       } else {
         candidate(rule, name, inventory.rootPool(pool), owner);
       }
@@ -216,7 +223,9 @@ public record IneffectiveSetting(Setting setting, Kind kind, String object, long
                         .orElse("on the host that manages it")));
       } else if (target.fileSystem() == GrowthSettings.FileSystemAction.GROW
           && !GROWABLE.contains(fileSystem.type())) {
-        never(Kind.FILE_SYSTEM_TYPE, volume.uuid(), 
+        never(
+            Kind.FILE_SYSTEM_TYPE,
+            volume.uuid(),
             "the %s on '%s' cannot grow while it is mounted; use ext4 or XFS"
                 .formatted(fileSystem.type(), name));
       } else {
@@ -227,7 +236,10 @@ public record IneffectiveSetting(Setting setting, Kind kind, String object, long
 
     private void candidate(GrowthSettings rule, String name, Pool root, String owner) {
       if (!rule.spareDevices().isEmpty() && root.isThin()) {
-        never(Kind.SPARE_DEVICES, root.uuid(), "'%s' is not in a volume group; remove 'spareDevices'".formatted(name));
+        never(
+            Kind.SPARE_DEVICES,
+            root.uuid(),
+            "'%s' is not in a volume group; remove 'spareDevices'".formatted(name));
       } else if (!owner.equals(rule.name())) {
         notNow(
             "the earlier rule '%s' applies to '%s'; change that rule, or put this one before it"
@@ -240,7 +252,9 @@ public record IneffectiveSetting(Setting setting, Kind kind, String object, long
     /// Classic snapshots come and go, so a pool that can hold them is enough.
     void stores(Inventory inventory, Pool pool) {
       if (pool.isThin()) {
-        never(Kind.NO_STORES, inventory.system(), 
+        never(
+            Kind.NO_STORES,
+            inventory.system(),
             "%s has no classic snapshots; use 'pool' or 'volume' instead of 'store'"
                 .formatted(inventory.system()));
       } else {
@@ -252,11 +266,17 @@ public record IneffectiveSetting(Setting setting, Kind kind, String object, long
       var name = inventory.nameOf(volume);
       var options = inventory.pool(volume.pool()).map(Pool::options).orElse(null);
       if (options != null && "ignore".equals(options.discards())) {
-        never(Kind.DISCARDS_IGNORED, volume.uuid(), "the pool of '%s' ignores discards; change its discard mode".formatted(name));
+        never(
+            Kind.DISCARDS_IGNORED,
+            volume.uuid(),
+            "the pool of '%s' ignores discards; change its discard mode".formatted(name));
       } else if (volume.supports(StorageCapability.TRIM)) {
         isEffective = true;
       } else if (volume.kind() == Volume.Kind.THICK) {
-        never(Kind.NOT_THIN, volume.uuid(), "'%s' is not thin, so a trim frees nothing; select thin volumes".formatted(name));
+        never(
+            Kind.NOT_THIN,
+            volume.uuid(),
+            "'%s' is not thin, so a trim frees nothing; select thin volumes".formatted(name));
       } else {
         notNow("'%s' is not mounted, or does not pass on discards; mount it".formatted(name));
       }

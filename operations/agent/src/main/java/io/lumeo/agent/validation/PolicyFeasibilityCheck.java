@@ -1,30 +1,30 @@
 package io.lumeo.agent.validation;
 
-import java.util.Collections;
-import java.util.function.Predicate;
-import java.util.stream.IntStream;
-import io.lumeo.policies.SnapshotCowSize;
-import io.lumeo.policies.SizeOrPercent;
-import io.lumeo.agent.validation.IneffectiveSetting.Kind;
 import io.lumeo.agent.runs.AutoExtendCandidate;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.VolumeSelection;
+import io.lumeo.agent.validation.IneffectiveSetting.Kind;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.GrowthSettings;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.SnapshotSettings;
+import io.lumeo.policies.SizeOrPercent;
+import io.lumeo.policies.SnapshotCowSize;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /// Finds the enabled policies that cannot run indefinitely on the volumes that they select.
 final class PolicyFeasibilityCheck {
@@ -54,7 +54,10 @@ final class PolicyFeasibilityCheck {
   private void checkLimit(ResolvedPolicy policy, int count) {
     if (count >= policy.retention().limit()) {
       reject(
-          policy, Kind.RETENTION_LIMIT, "", count - policy.retention().limit(),
+          policy,
+          Kind.RETENTION_LIMIT,
+          "",
+          count - policy.retention().limit(),
           "on its schedule it would reach its retention.limit of %d snapshots and stop; shorten retention.within, or raise retention.limit"
               .formatted(policy.retention().limit()));
     }
@@ -85,13 +88,19 @@ final class PolicyFeasibilityCheck {
     var name = inventory.nameOf(volume);
     if (kind == SnapshotSettings.Kind.THIN && volume.supports(StorageCapability.CLASSIC_SNAPSHOT)) {
       reject(
-          policy, Kind.SNAPSHOT_KIND, volume.uuid(), 0,
+          policy,
+          Kind.SNAPSHOT_KIND,
+          volume.uuid(),
+          0,
           "'%s' is not thin; set snapshot.kind to 'auto', or list the volume under 'except'"
               .formatted(name));
     } else if (kind == SnapshotSettings.Kind.CLASSIC
         && volume.supports(StorageCapability.THIN_SNAPSHOT)) {
       reject(
-          policy, Kind.SNAPSHOT_KIND, volume.uuid(), 0,
+          policy,
+          Kind.SNAPSHOT_KIND,
+          volume.uuid(),
+          0,
           "'%s' is thin and takes no classic snapshots; set snapshot.kind to 'auto'"
               .formatted(name));
     }
@@ -100,7 +109,10 @@ final class PolicyFeasibilityCheck {
   private void checkTransfers(ResolvedPolicy policy, Inventory inventory, Volume origin) {
     if (!policy.settings().copies().isEmpty() || !policy.settings().backups().isEmpty()) {
       reject(
-          policy, Kind.CLASSIC_TRANSFER, origin.uuid(), 0,
+          policy,
+          Kind.CLASSIC_TRANSFER,
+          origin.uuid(),
+          0,
           "'%s' is not thin, and classic snapshots cannot be replicated or backed up; give it a policy without copies and backups, or move its data to a thin volume"
               .formatted(inventory.nameOf(origin)));
     }
@@ -124,7 +136,10 @@ final class PolicyFeasibilityCheck {
                 origin.uuid(),
                 0,
                 "%sLVM cannot extend '%s' for growth rule '%s' while it has classic snapshots; set the policy's snapshot.onOriginGrowth (--on-origin-growth) to 'delete' to give up the snapshots when the volume must grow, or to 'keep' to let the volume fill up"
-                    .formatted(certain.isPresent() ? "" : "if it is mounted at the rule's mount point, ", name, rule.name())));
+                    .formatted(
+                        certain.isPresent() ? "" : "if it is mounted at the rule's mount point, ",
+                        name,
+                        rule.name())));
   }
 
   private Optional<GrowthSettings> growthRule(
@@ -145,21 +160,32 @@ final class PolicyFeasibilityCheck {
     var before = found.size();
     for (var policy : policies) {
       if (kept(policy) > perOrigin(policy)) {
-        reject(policy, Kind.SNAPSHOT_COUNT, origin.uuid(), kept(policy) - perOrigin(policy), tooMany(policy, "it keeps", kept(policy), name, perOrigin(policy)));
+        reject(
+            policy,
+            Kind.SNAPSHOT_COUNT,
+            origin.uuid(),
+            kept(policy) - perOrigin(policy),
+            tooMany(policy, "it keeps", kept(policy), name, perOrigin(policy)));
       }
     }
     var total = policies.stream().mapToInt(this::kept).sum();
     var limit = policies.stream().mapToInt(PolicyFeasibilityCheck::perOrigin).max().orElseThrow();
     if (found.size() == before && total > limit) {
       var ids = policies.stream().map(ResolvedPolicy::id).collect(Collectors.joining(" and "));
-      reject(policies.getLast(), Kind.TOTAL_SNAPSHOT_COUNT, origin.uuid(), total - limit, tooMany(policies.getLast(), "policies %s keep".formatted(ids), total, name, limit));
+      reject(
+          policies.getLast(),
+          Kind.TOTAL_SNAPSHOT_COUNT,
+          origin.uuid(),
+          total - limit,
+          tooMany(policies.getLast(), "policies %s keep".formatted(ids), total, name, limit));
     }
     return found.size() == before;
   }
 
-  private static String tooMany(ResolvedPolicy policy, String who, int count, String name, int limit) {
-    return         "%s up to %d classic snapshots of '%s' (%s), but snapshot.perOrigin is %d, because each one adds a copy to the first write of a block; keep fewer (--keep), raise snapshot.perOrigin (--per-origin), or use a thin volume"
-            .formatted(who, count, name, String.join(", ", policy.retention().describe()), limit);
+  private static String tooMany(
+      ResolvedPolicy policy, String who, int count, String name, int limit) {
+    return "%s up to %d classic snapshots of '%s' (%s), but snapshot.perOrigin is %d, because each one adds a copy to the first write of a block; keep fewer (--keep), raise snapshot.perOrigin (--per-origin), or use a thin volume"
+        .formatted(who, count, name, String.join(", ", policy.retention().describe()), limit);
   }
 
   /// The stores that do not exist yet must fit at their initial size. A policy that is at its

@@ -1,12 +1,5 @@
 package io.lumeo.agent.runs;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import io.lumeo.storage.plan.PlanOutcome;
-import io.lumeo.storage.plan.Plan;
-import io.lumeo.storage.ForwardingStorageSystem;
-import io.lumeo.problem.ProblemCode;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.AgentFixture;
@@ -17,10 +10,14 @@ import io.lumeo.agent.validation.IneffectiveSetting;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.testing.InMemoryStorageSystem;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -33,6 +30,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// A daily policy on a linear volume of 10 GiB, whose stores start at 2 GiB.
 class ClassicSnapshotRotationTest {
@@ -345,7 +345,8 @@ class ClassicSnapshotRotationTest {
     var policies = "policies:\n" + policy("p", 7, "");
     var rule = "growth: [{name: g, volume: vg0/*, mountPoint: /srv}]\n";
 
-    assertThat(IneffectiveSetting.in(fixture.configure(policies + rule), List.of(system.contents())))
+    assertThat(
+            IneffectiveSetting.in(fixture.configure(policies + rule), List.of(system.contents())))
         .noneMatch(IneffectiveSetting::isPermanent)
         .anyMatch(it -> it.message().startsWith("policy 'p' may conflict with a growth rule"));
     assertThat(obstacles(policies + GROWTH))

@@ -1,6 +1,5 @@
 package io.lumeo.service.config;
 
-import java.util.Optional;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.validation.ClassicSnapshotCost;
 import io.lumeo.agent.validation.IneffectiveSetting;
@@ -17,6 +16,7 @@ import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -32,13 +32,15 @@ public record ConfigurationChecker(ServiceContext context) {
   ///   reject all
   /// @return the write cost of each policy that takes classic snapshots
   /// @throws StorageException.InvalidArgument if a setting cannot work
-  public List<String> checkAll(Configuration configuration, Optional<Configuration> applied) throws StorageException {
+  public List<String> checkAll(Configuration configuration, Optional<Configuration> applied)
+      throws StorageException {
     var inventories = read(configuration, host -> isUsed(host, configuration, _ -> true));
     var known = applied.map(it -> obstaclesBefore(it, inventories)).orElse(List.of());
     var found =
         IneffectiveSetting.in(configuration, inventories).stream()
-            .collect(Collectors.partitioningBy(
-                it -> it.isPermanent() && known.stream().noneMatch(it::isCoveredBy)));
+            .collect(
+                Collectors.partitioningBy(
+                    it -> it.isPermanent() && known.stream().noneMatch(it::isCoveredBy)));
     found.getOrDefault(false, List.of()).forEach(it -> context.warn(it.message()));
     reject(found.getOrDefault(true, List.of()));
     return costs(configuration.policies().stream(), inventories);
@@ -65,7 +67,9 @@ public record ConfigurationChecker(ServiceContext context) {
   List<IneffectiveSetting> previewEdit(Configuration before, Configuration after) {
     var inventories =
         read(before, host -> after.hosts().contains(host) && isAffected(host, before, after));
-    return newObstacles(before, after, inventories).stream().filter(IneffectiveSetting::isPermanent).toList();
+    return newObstacles(before, after, inventories).stream()
+        .filter(IneffectiveSetting::isPermanent)
+        .toList();
   }
 
   private static List<IneffectiveSetting> newObstacles(

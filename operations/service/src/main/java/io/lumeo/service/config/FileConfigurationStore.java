@@ -1,10 +1,10 @@
 package io.lumeo.service.config;
 
-import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.agent.process.SignalHandlers;
 import io.lumeo.block.StorageException;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
+import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationHistory;
 import io.lumeo.configuration.ConfigurationHistory.Version;
@@ -78,7 +78,10 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
   /// @throws IOException if the history cannot be read
   public Optional<Configuration> lastApplied(Configuration current) throws IOException {
     return environment
-        .query(current, "configuration", database -> ConfigurationHistory.view(database).latestSources())
+        .query(
+            current,
+            "configuration",
+            database -> ConfigurationHistory.view(database).latestSources())
         .flatMap(sources -> sources)
         .flatMap(sources ->
             new ConfigurationReader().read(sources) instanceof ConfigParseResult.Valid(var applied)

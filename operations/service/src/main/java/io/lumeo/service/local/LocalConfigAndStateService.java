@@ -91,7 +91,9 @@ public record LocalConfigAndStateService(LocalServiceContext context) {
     var file = context.file();
     return switch (new ConfigurationReader().read(file.sources())) {
       case ConfigParseResult.Valid(var configuration) -> {
-        new ConfigurationChecker(context).checkAll(configuration, Optional.empty()).forEach(context::warn);
+        new ConfigurationChecker(context)
+            .checkAll(configuration, Optional.empty())
+            .forEach(context::warn);
         yield ConfigurationSummary.of(file.path(), configuration);
       }
       case ConfigParseResult.Invalid(var found) -> {
@@ -115,7 +117,9 @@ public record LocalConfigAndStateService(LocalServiceContext context) {
   public Optional<Version> apply(String reason) throws IOException {
     var store = context.configurationStore("");
     var configuration = store.parse(store.sources());
-    new ConfigurationChecker(context).checkAll(configuration, store.lastApplied(configuration)).forEach(context::warn);
+    new ConfigurationChecker(context)
+        .checkAll(configuration, store.lastApplied(configuration))
+        .forEach(context::warn);
     return context.dryRun()
         ? store.latestIfSame(store.sources())
         : Optional.of(store.apply(reason));

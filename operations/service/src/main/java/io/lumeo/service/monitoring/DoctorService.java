@@ -244,9 +244,8 @@ public record DoctorService(ServiceContext context) {
       Optional<Configuration> configuration, Inventory inventory, HealthCheckReport examination) {
     var extended =
         configuration.stream()
-            .flatMap(rules ->
-                AutoExtendCandidate.of(inventory, rules, ForecastSource.none())
-                    .stream())
+            .flatMap(
+                rules -> AutoExtendCandidate.of(inventory, rules, ForecastSource.none()).stream())
             .filter(AutoExtendCandidate::isExtendedByLumeo)
             .map(AutoExtendCandidate::uuid)
             .collect(Collectors.toUnmodifiableSet());

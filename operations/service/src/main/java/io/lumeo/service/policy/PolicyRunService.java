@@ -191,8 +191,7 @@ public record PolicyRunService(ServiceContext context) {
       Configuration configuration, Inventory inventory, ForecastSource forecasts) {
     IneffectiveSetting.in(configuration, List.of(inventory))
         .forEach(it -> context.warn(it.message()));
-    return AutoExtendCandidate.of(inventory, configuration, forecasts)
-        .stream()
+    return AutoExtendCandidate.of(inventory, configuration, forecasts).stream()
         .map(item ->
             new GrowthStatus(
                 item, AutoExtendExplanation.of(inventory.system(), item, context.now())))

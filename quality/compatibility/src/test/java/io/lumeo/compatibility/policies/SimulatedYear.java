@@ -31,9 +31,11 @@ import java.time.temporal.ChronoUnit;
 import java.time.temporal.IsoFields;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /// Runs the agent's snapshot, retention, trash and growth rounds for a year of writes, outages and
@@ -62,6 +64,9 @@ final class SimulatedYear {
   private Inventory inventory;
   private Instant next = Instant.EPOCH;
   private int runs;
+
+  /// The peak of each measure of state, in the first and in the second half of the year.
+  private final List<Map<String, Long>> peaks = List.of(new TreeMap<>(), new TreeMap<>());
 
   /// @param agent configured with one policy for the volume `data`
   SimulatedYear(AgentFixture agent, SimulatedStorage storage, Random random, boolean isTight)
@@ -109,6 +114,9 @@ final class SimulatedYear {
     while (now().isBefore(start.plus(YEAR))) {
       agent.time.passUntil(next);
       round(true);
+      if (maxRuns >= YEAR.toDays()) {
+        measure();
+      }
       work();
       var behind = Duration.between(now(), start.plus(YEAR.multipliedBy(runs).dividedBy(maxRuns)));
       if (behind.compareTo(MAX_OUTAGE) > 0) {
@@ -118,6 +126,46 @@ final class SimulatedYear {
       }
     }
     checkState();
+  }
+
+  private void measure() throws Exception {
+    var half = peaks.get(now().isBefore(start.plus(YEAR.dividedBy(2))) ? 0 : 1);
+    var trash = inventory.volumes().stream().filter(it -> VolumeTags.isInTrash(it.tags()));
+    half.merge("trash", trash.count(), Math::max);
+    half.merge("volumes", (long) inventory.volumes().size(), Math::max);
+    half.merge("unfinished plans", (long) system.unfinishedPlans().size(), Math::max);
+    half.merge("unfinished runs", (long) agent.runs().inProgress("host").size(), Math::max);
+    var tables =
+        agent
+            .state()
+            .database()
+            .read(handle ->
+                handle
+                    .select("SELECT name FROM sqlite_master WHERE type = 'table'")
+                    .mapTo(String.class)
+                    .list());
+    tables.forEach(table -> half.merge(table, rows(table), Math::max));
+  }
+
+  /// Checks, after a year without omitted runs, that the second half needed no more state than the
+  /// first. The run history and the audit index are kept for 400 days by design, so they may only
+  /// grow at a steady rate. `ledger_end` is pruned to 1,000 rows from time to time.
+  void checkPlateau() {
+    assertThat(peaks.getFirst()).containsKeys("run", "audit_record", "ledger_end");
+    assertThat(peaks.getFirst().get("trash")).isPositive();
+    peaks
+        .getLast()
+        .forEach((measure, second) -> {
+          long first = peaks.getFirst().getOrDefault(measure, 0L);
+          var bound =
+              switch (measure) {
+                case "run", "audit_record", "audit_target" -> first * 9 / 4;
+                case "ledger_end" -> 1200;
+                default -> first;
+              };
+          assertThat(second).as("%s in %s", measure, peaks).isLessThanOrEqualTo(bound);
+        });
+    System.err.println("PEAKS " + peaks);
   }
 
   /// Most periods are quiet. The agent polls after each write.
@@ -260,14 +308,8 @@ final class SimulatedYear {
 
   /// Only the run history and the audit log may grow, and only with the runs.
   private void checkState() throws Exception {
-    var trash = configuration.trash();
     agent.time.pass(Duration.ofHours(2));
     round(false);
-    var inTrash =
-        Math.max(1, trash.thin().toHours()) + policy.retention().maxKept(policy.timetable());
-    assertThat(inventory.volumes())
-        .filteredOn(it -> VolumeTags.isInTrash(it.tags()))
-        .hasSizeLessThanOrEqualTo((int) inTrash);
     assertThat(valid()).hasSizeLessThanOrEqualTo(policy.retention().maxKept(policy.timetable()));
     assertThat(system.unfinishedPlans()).isEmpty();
     assertThat(agent.runs().inProgress("host")).isEmpty();

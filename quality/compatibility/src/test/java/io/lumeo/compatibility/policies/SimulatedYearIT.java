@@ -3,6 +3,7 @@ package io.lumeo.compatibility.policies;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.AgentFixture;
+import io.lumeo.audit.AuditResult;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.testing.TestRepetitions;
 import io.lumeo.testing.TmpfsTempDirFactory;
@@ -11,6 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -28,13 +30,22 @@ class SimulatedYearIT {
   Path directory;
 
   @ParameterizedTest
-  @EnumSource
+  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "LINEAR_LVM")
   void defaultDailyPolicyKeepsSevenSnapshots(SimulatedStorage.Kind kind) throws Exception {
-    var runs =
-        kind == SimulatedStorage.Kind.LINEAR_LVM
-            ? 400
-            : Math.max(RUNS, TestRepetitions.of(60, 400));
+    var runs = Math.max(RUNS, TestRepetitions.of(60, 400));
     assertThat(run(kind, PolicyExamples.added("@daily", null), new Random(1), runs)).isEmpty();
+  }
+
+  @Test
+  void stateOfTheDefaultDailyPolicyStopsGrowingOnLinearLvm() throws Exception {
+    try (var agent = new AgentFixture(directory);
+        var storage = SimulatedStorage.Kind.LINEAR_LVM.create(directory, agent.time)) {
+      agent.configure(PolicyExamples.added("@daily", null));
+      var year = new SimulatedYear(agent, storage, new Random(1), false);
+      assertThat(year.obstacles()).isEmpty();
+      year.run(400);
+      year.checkPlateau();
+    }
   }
 
   @ParameterizedTest
@@ -80,6 +91,29 @@ class SimulatedYearIT {
       var year = new SimulatedYear(agent, storage, random, true);
       assertThat(year.obstacles()).isEmpty();
       year.run(Math.max(RUNS, 100));
+    }
+  }
+
+  /// The volume's last step and three stores of that size do not fit into the group together.
+  @SeededTest(seeds = 1, nightly = 4)
+  void rotationContinuesInATightGroupAfterSnapshotsYieldToTheirOrigin(Random random)
+      throws Exception {
+    try (var agent = new AgentFixture(directory);
+        var storage = new SimulatedStorage.Lvm(directory, agent.time, false, 1400)) {
+      agent.configure(
+          """
+          policies:
+            - id: p
+              volumes: [{name: data}]
+              schedule: '@daily'
+              retention: {last: 7, daily: 0, weekly: 0, monthly: 0}
+              snapshot: {onOriginGrowth: delete}
+          growth: [{name: data, volume: vg/data, coolDown: 0s}]
+          """);
+      var year = new SimulatedYear(agent, storage, random, true);
+      assertThat(year.obstacles()).isEmpty();
+      year.run(Math.max(RUNS, 100));
+      assertThat(agent.results("grow.file-system")).contains(AuditResult.DONE);
     }
   }
 
