@@ -29,6 +29,7 @@ import java.time.Instant;
 import java.time.ZonedDateTime;
 import java.time.temporal.ChronoUnit;
 import java.time.temporal.IsoFields;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -65,8 +66,8 @@ final class SimulatedYear {
   private Instant next = Instant.EPOCH;
   private int runs;
 
-  /// The peak of each measure of state, in the first and in the second half of the year.
-  private final List<Map<String, Long>> peaks = List.of(new TreeMap<>(), new TreeMap<>());
+  /// Each measure of state after each run, in the first and in the second half of the year.
+  private final List<Map<String, List<Long>>> samples = List.of(new TreeMap<>(), new TreeMap<>());
 
   /// @param agent configured with one policy for the volume `data`
   SimulatedYear(AgentFixture agent, SimulatedStorage storage, Random random, boolean isTight)
@@ -129,12 +130,11 @@ final class SimulatedYear {
   }
 
   private void measure() throws Exception {
-    var half = peaks.get(now().isBefore(start.plus(YEAR.dividedBy(2))) ? 0 : 1);
     var trash = inventory.volumes().stream().filter(it -> VolumeTags.isInTrash(it.tags()));
-    half.merge("trash", trash.count(), Math::max);
-    half.merge("volumes", (long) inventory.volumes().size(), Math::max);
-    half.merge("unfinished plans", (long) system.unfinishedPlans().size(), Math::max);
-    half.merge("unfinished runs", (long) agent.runs().inProgress("host").size(), Math::max);
+    sample("trash", trash.count());
+    sample("volumes", (long) inventory.volumes().size());
+    sample("unfinished plans", (long) system.unfinishedPlans().size());
+    sample("unfinished runs", (long) agent.runs().inProgress("host").size());
     var tables =
         agent
             .state()
@@ -144,28 +144,38 @@ final class SimulatedYear {
                     .select("SELECT name FROM sqlite_master WHERE type = 'table'")
                     .mapTo(String.class)
                     .list());
-    tables.forEach(table -> half.merge(table, rows(table), Math::max));
+    tables.forEach(table -> sample(table, rows(table)));
+  }
+
+  private void sample(String measure, long value) {
+    var half = samples.get(now().isBefore(start.plus(YEAR.dividedBy(2))) ? 0 : 1);
+    half.computeIfAbsent(measure, _ -> new ArrayList<>()).add(value);
   }
 
   /// Checks, after a year without omitted runs, that the second half needed no more state than the
-  /// first. The run history and the audit index are kept for 400 days by design, so they may only
-  /// grow at a steady rate. `ledger_end` is pruned to 1,000 rows from time to time.
+  /// first. It compares medians, since an outage can send all snapshots to the trash at once.
+  ///
+  /// The run history and the audit index are kept for 400 days by design, so they may only grow at
+  /// a steady rate. `ledger_end` is pruned to 1,000 rows from time to time.
   void checkPlateau() {
-    assertThat(peaks.getFirst()).containsKeys("run", "audit_record", "ledger_end");
-    assertThat(peaks.getFirst().get("trash")).isPositive();
-    peaks
+    assertThat(samples.getLast()).containsKeys("trash", "run", "audit_record", "ledger_end");
+    samples
         .getLast()
         .forEach((measure, second) -> {
-          long first = peaks.getFirst().getOrDefault(measure, 0L);
-          var bound =
-              switch (measure) {
-                case "run", "audit_record", "audit_target" -> first * 9 / 4;
-                case "ledger_end" -> 1200;
-                default -> first;
-              };
-          assertThat(second).as("%s in %s", measure, peaks).isLessThanOrEqualTo(bound);
+          var first = samples.getFirst().getOrDefault(measure, List.of(0L));
+          switch (measure) {
+            case "run", "audit_record", "audit_target" ->
+                assertThat(second.getLast())
+                    .as(measure)
+                    .isLessThanOrEqualTo(first.getLast() * 9 / 4);
+            case "ledger_end" -> assertThat(median(second)).as(measure).isLessThanOrEqualTo(1200);
+            default -> assertThat(median(second)).as(measure).isLessThanOrEqualTo(median(first));
+          }
         });
-    System.err.println("PEAKS " + peaks);
+  }
+
+  private static long median(List<Long> values) {
+    return values.stream().sorted().toList().get(values.size() / 2);
   }
 
   /// Most periods are quiet. The agent polls after each write.

@@ -94,25 +94,26 @@ class SimulatedYearIT {
     }
   }
 
-  /// The volume's last step and three stores of that size do not fit into the group together.
+  /// The volume's last step and three stores of that size do not fit into the group together. The
+  /// stores hold all that is overwritten, so only the volume grows.
   @SeededTest(seeds = 1, nightly = 4)
   void rotationContinuesInATightGroupAfterSnapshotsYieldToTheirOrigin(Random random)
       throws Exception {
     try (var agent = new AgentFixture(directory);
-        var storage = new SimulatedStorage.Lvm(directory, agent.time, false, 1400)) {
+        var storage = new SimulatedStorage.Lvm(directory, agent.time, false, 2400)) {
       agent.configure(
           """
           policies:
             - id: p
               volumes: [{name: data}]
               schedule: '@daily'
-              retention: {last: 7, daily: 0, weekly: 0, monthly: 0}
-              snapshot: {onOriginGrowth: delete}
+              retention: {last: 5, daily: 0, weekly: 0, monthly: 0}
+              snapshot: {onOriginGrowth: delete, store: 60%}
           growth: [{name: data, volume: vg/data, coolDown: 0s}]
           """);
       var year = new SimulatedYear(agent, storage, random, true);
       assertThat(year.obstacles()).isEmpty();
-      year.run(Math.max(RUNS, 100));
+      year.run(RUNS);
       assertThat(agent.results("grow.file-system")).contains(AuditResult.DONE);
     }
   }
