@@ -3,10 +3,12 @@ package io.lumeo.cli.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.lvm.HostFixture;
+import io.lumeo.lvm.SimulatedHost;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -17,12 +19,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PolicyEditingTest {
   @TempDir Path directory;
 
+  private final SimulatedHost host = HostFixture.example();
   private HostFixture lumeo;
   private Path pool;
 
   @BeforeEach
   void make() {
-    lumeo = new HostFixture(directory, HostFixture.example());
+    lumeo = new HostFixture(directory, host);
     pool = directory.resolve("demo");
     lumeo.ok("pool create --data-size 32M --dir " + pool);
     lumeo.ok("volume create photos 8M --dir " + pool);
@@ -154,6 +157,39 @@ class PolicyEditingTest {
     lumeo.fails(2, "snapshot.perOrigin is 7", "config apply");
     lumeo.ok("policy pause logs");
     lumeo.fails(2, "snapshot.perOrigin is 7", "policy resume logs");
+  }
+
+  @Test
+  void spaceRefusalNamesAStoreThatFitsAndApplyRefusesOnlyNewObstacles() throws IOException {
+    lumeo.environment.remove("LUMEO_DIR");
+    var file = directory.resolve("lumeo.yaml");
+    var main =
+        "state: %1$s/state\naudit: {file: %1$s/audit.jsonl}\nhosts: [{name: here, kind: lvm}]\n"
+            .formatted(directory);
+    Files.writeString(file, main);
+    var add = "policy add vg/data --daily --keep 60 --per-origin 64 --store ";
+    var refusal = lumeo.run((add + "100%").split(" ", -1)).err();
+    var named = Pattern.compile("--store (\\d+)% fits").matcher(refusal);
+    assertThat(named.find()).as(refusal).isTrue();
+    var percent = Integer.parseInt(named.group(1));
+    lumeo.fails(2, named.group(), add + (percent + 1) + "%");
+    assertThat(lumeo.run((add + percent + "%").split(" ", -1)).exitCode()).isZero();
+
+    host.thick("large", 100);
+    Files.writeString(file, main + "trash: {thin: 2d}\n");
+    lumeo.fails(2, "more in volume group vg", "config check");
+    var applied = lumeo.run("config", "apply");
+    assertThat(applied.exitCode()).isZero();
+    assertThat(applied.err()).contains("more in volume group vg");
+
+    // The shortage may shrink, although its message changes, but not grow.
+    assertThat(lumeo.run("policy", "set", "data", "--keep", "59").exitCode()).isZero();
+    lumeo.fails(2, "more in volume group vg", "policy set data --keep 60");
+    Files.writeString(
+        file,
+        main
+            + "policies: [{id: logs, volumes: [{name: logs}], schedule: '@daily', retention: {daily: 2, weekly: 0, monthly: 0}}]\n");
+    lumeo.fails(2, "more in volume group vg", "config apply");
   }
 
   @Test

@@ -1,6 +1,8 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ForecastSource;
+import io.lumeo.agent.JobRunContext;
+import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.GrowthSettings;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.SnapshotSettings;
@@ -24,6 +26,9 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.LongUnaryOperator;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -58,20 +63,44 @@ public record AutoExtendCandidate(
   /// All objects on a host that have a rule, without regard to the settings of snapshot policies.
   public static List<AutoExtendCandidate> of(
       String host, Inventory inventory, List<GrowthSettings> settings, ForecastSource forecasts) {
-    return of(host, inventory, settings, List.of(), forecasts);
+    return find(new Finder(host, inventory, settings, List.of(), _ -> List.of(), forecasts));
   }
 
-  /// All objects on a host that have a rule. The first matching rule applies, and else
-  /// [GrowthSettings#DEFAULT_STORE_RULE] to the classic snapshots that Lumeo created.
-  ///
-  /// @param policies they limit the stores of their snapshots, and may let those yield to an origin
+  /// All objects of an inventory that have a rule. The first matching rule applies, and else
+  /// [GrowthSettings#DEFAULT_STORE_RULE] to the classic snapshots that Lumeo created. Policies
+  /// limit the stores of their snapshots, and may let those yield to an origin.
   public static List<AutoExtendCandidate> of(
-      String host,
-      Inventory inventory,
-      List<GrowthSettings> settings,
-      List<PolicySettings> policies,
-      ForecastSource forecasts) {
-    var finder = new Finder(host, inventory, settings, policies, forecasts);
+      Inventory inventory, Configuration configuration, ForecastSource forecasts) {
+    return find(
+        new Finder(
+            inventory.system(),
+            inventory,
+            configuration.growth(),
+            configuration.policies(),
+            origin ->
+                ClassicSnapshotRotation.yieldingToGrowth(
+                    inventory, origin, configuration, Set.of(), inventory.takenAt()),
+            forecasts));
+  }
+
+  /// The objects of a run, which also knows the snapshots that are being verified.
+  static List<AutoExtendCandidate> of(
+      JobRunContext context, Inventory inventory, List<GrowthSettings> settings) {
+    var configuration = context.configuration();
+    return find(
+        new Finder(
+            context.name(),
+            inventory,
+            settings,
+            configuration.policies(),
+            origin ->
+                ClassicSnapshotRotation.yieldingToGrowth(
+                    inventory, origin, configuration, context.inspected(), context.now()),
+            context.forecasts()));
+  }
+
+  private static List<AutoExtendCandidate> find(Finder finder) {
+    var inventory = finder.inventory();
     return Stream.concat(
             inventory.pools().stream()
                 .filter(pool -> pool.isThin() && !pool.sharesAllSpace())
@@ -204,6 +233,21 @@ public record AutoExtendCandidate(
     return decision instanceof AutoExtendDecision.Blocked blocked && blocked.missingBytes() > 0;
   }
 
+  /// Whether it would be extended if its volume group had `moreBytes` more free space.
+  boolean canGrowWith(long moreBytes) {
+    var space = facts.backingSpace();
+    var wider =
+        new AutoExtendInputs.BackingSpace(
+            space.sizeBytes(),
+            space.freeBytes() + moreBytes,
+            space.unitBytes(),
+            space.copies(),
+            space.spareMetadataBytes(),
+            List.of());
+    return AutoExtendPolicy.decide(with(facts.usage(), wider, null), rule, Instant.EPOCH)
+        instanceof AutoExtendDecision.Grow;
+  }
+
   /// The change that makes it `toBytes` large.
   Change change(long toBytes) {
     return switch (facts.target()) {
@@ -234,6 +278,7 @@ public record AutoExtendCandidate(
       Inventory inventory,
       List<GrowthSettings> rules,
       List<PolicySettings> policies,
+      Function<Volume, List<Volume>> yieldingTo,
       ForecastSource forecasts) {
 
     Stream<AutoExtendCandidate> ofPool(Pool pool) {
@@ -324,11 +369,8 @@ public record AutoExtendCandidate(
       var target = isStore ? AutoExtendTargetKind.SNAPSHOT_STORE : AutoExtendTargetKind.FILE_SYSTEM;
       var group = inventory.rootPool(pool);
       var obstacle = isStore ? null : SnapshotAdmissionChecker.obstacleToGrowth(inventory, volume);
-      var yielding =
-          obstacle == null
-              ? List.<Volume>of()
-              : ClassicSnapshotRotation.yieldingToGrowth(inventory, volume, policies);
-      var freedBytes = yielding.stream().mapToLong(ClassicSnapshotRotation::storeBytes).sum();
+      var yielding = obstacle == null ? List.<Volume>of() : yieldingTo.apply(volume);
+      var freedBytes = yielding.isEmpty() ? 0 : freedBytes(settings, pool, volume, yielding);
       var headroom =
           pool.isThin() ? unlimited(group) : headroom(pool, volume.layout(), 0, freedBytes);
       Long storeLimit = SnapshotCowSize.complete(volume.sizeBytes(), pool.unitBytes());
@@ -352,6 +394,43 @@ public record AutoExtendCandidate(
       var rule = AutoExtendCandidate.rule(settings, headroom.sizeBytes(), maximum);
       return Stream.of(
           new AutoExtendCandidate(settings, rule, volume.uuid(), group.uuid(), facts, yielding));
+    }
+
+    /// The space that an origin gains when its snapshots yield; it may be negative. Their policies
+    /// must still be able to rotate at the largest size that the origin can then reach.
+    private long freedBytes(
+        GrowthSettings settings, Pool group, Volume origin, List<Volume> yielding) {
+      var owners =
+          yielding.stream()
+              .flatMap(it -> ClassicSnapshotRotation.policyOf(it, policies).stream())
+              .distinct()
+              .toList();
+      var unit = group.unitBytes();
+      LongUnaryOperator newStores =
+          extents ->
+              owners.stream()
+                  .mapToLong(it ->
+                      (it.retention().minimum() + 1)
+                          * it.snapshot()
+                              .initialStoreBytes(origin.sizeBytes() + extents * unit, unit))
+                  .sum();
+      var oldStores = yielding.stream().mapToLong(ClassicSnapshotRotation::storeBytes).sum();
+      var groupBytes = group.data().sizeBytes();
+      var available =
+          group.data().freeBytes() + oldStores - reserve(settings, groupBytes).toBytes(groupBytes);
+      // Binary search for the fewest additional extents that do not fit.
+      var fitting = 0L;
+      var tooMany = Math.max(0, available) / unit + 1;
+      while (tooMany - fitting > 1) {
+        var extents = (fitting + tooMany) / 2;
+        if (extents * unit * origin.layout().copies() + newStores.applyAsLong(extents)
+            <= available) {
+          fitting = extents;
+        } else {
+          tooMany = extents;
+        }
+      }
+      return oldStores - newStores.applyAsLong(tooMany);
     }
 
     private Optional<Long> storeMaximum(Volume snapshot) {
@@ -399,7 +478,7 @@ public record AutoExtendCandidate(
         Pool group, RaidLayout layout, long spareMetadataBytes, long freedBytes) {
       return new AutoExtendInputs.BackingSpace(
           group.data().sizeBytes(),
-          group.data().freeBytes() + freedBytes,
+          Math.max(0, group.data().freeBytes() + freedBytes),
           group.unitBytes() * layout.stripes(),
           layout.copies(),
           spareMetadataBytes,

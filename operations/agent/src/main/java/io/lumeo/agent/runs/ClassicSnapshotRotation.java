@@ -1,6 +1,7 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.JobRunContext;
+import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.SnapshotSettings;
 import io.lumeo.policies.AdmissionDecision;
@@ -20,8 +21,8 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/// Chooses the classic snapshots that make way for a new snapshot or a growing store. It changes
-/// nothing.
+/// Chooses the classic snapshots that make way for a new snapshot, or for a growing store, pool or
+/// volume. It changes nothing.
 ///
 /// Invalid snapshots and those in the trash go first. A valid one goes only if its volume keeps the
 /// policy's minimum, which is at least one. So rotation never leaves a volume without a valid
@@ -39,10 +40,17 @@ record ClassicSnapshotRotation(JobRunContext context, Inventory inventory) {
     return policies.stream().filter(policy -> policy.id().equals(owner)).findFirst();
   }
 
-  /// Returns a volume's classic snapshots if their policies let all of them be deleted for its
-  /// extension, and otherwise none.
+  /// Returns a volume's classic snapshots if nothing protects any of them and their policies let
+  /// all of them be deleted for its extension, and otherwise none.
+  ///
+  /// @param inspected the uuids of the snapshots that are being verified
   static List<Volume> yieldingToGrowth(
-      Inventory inventory, Volume origin, List<PolicySettings> policies) {
+      Inventory inventory,
+      Volume origin,
+      Configuration configuration,
+      Set<String> inspected,
+      Instant now) {
+    var isDeletable = isDeletable(inventory, configuration, inspected, now);
     var snapshots =
         inventory.snapshotsOf(origin.uuid()).stream().filter(it -> isClassic(it)).toList();
     Predicate<PolicySettings> yields =
@@ -51,7 +59,9 @@ record ClassicSnapshotRotation(JobRunContext context, Inventory inventory) {
                 && policy.snapshot().onOriginGrowth().orElse(null)
                     == SnapshotSettings.OriginGrowth.DELETE;
     return snapshots.stream()
-            .allMatch(it -> isUnused(it) && policyOf(it, policies).filter(yields).isPresent())
+            .allMatch(it ->
+                isDeletable.test(it)
+                    && policyOf(it, configuration.policies()).filter(yields).isPresent())
         ? snapshots
         : List.of();
   }
@@ -108,6 +118,24 @@ record ClassicSnapshotRotation(JobRunContext context, Inventory inventory) {
     return Stream.concat(dispensable(snapshot.pool()).stream(), older).findFirst();
   }
 
+  /// Returns the next snapshot to delete for the growth of a pool or volume, whose writes would
+  /// otherwise fail; empty if deleting all that may go would not let it grow.
+  Optional<Volume> forLiveData(AutoExtendCandidate item) {
+    var valid =
+        context.configuration().policies().stream()
+            .filter(PolicySettings::enabled)
+            .flatMap(it -> aboveMinimum(ResolvedPolicy.of(it), item.group(), OLDEST_FIRST).stream())
+            .sorted(OLDEST_FIRST);
+    // The space of the snapshots that yield to it is already counted.
+    var all =
+        Stream.concat(dispensable(item.group()).stream(), valid)
+            .filter(it -> !item.uuid().equals(it.origin()))
+            .toList();
+    return item.canGrowWith(all.stream().mapToLong(ClassicSnapshotRotation::storeBytes).sum())
+        ? all.stream().findFirst()
+        : Optional.empty();
+  }
+
   /// The snapshots of active policies that are invalid, or that retention moved to the trash.
   private List<Volume> dispensable(String group) {
     return deletable(group)
@@ -138,20 +166,28 @@ record ClassicSnapshotRotation(JobRunContext context, Inventory inventory) {
     return chosen;
   }
 
-  /// A group's classic snapshots that nothing protects, oldest first. A valid one that a user moved
-  /// to the trash keeps its time there.
+  /// A group's classic snapshots that nothing protects, oldest first.
   private Stream<Volume> deletable(String group) {
-    var now = context.now();
-    var misdated = VolumeSelection.misdatedNewest(inventory);
     return inventory.volumes().stream()
-        .filter(it -> isClassic(it) && it.pool().equals(group) && isUnused(it))
-        .filter(it -> !context.inspected().contains(it.uuid()) && !misdated.contains(it.uuid()))
-        .filter(it -> it.createdAt() != null && !it.createdAt().isAfter(now))
-        .filter(it ->
-            isInvalid(it)
-                || !VolumeTags.isInTrash(it.tags())
-                || TrashPurger.isOfPolicy(it, context.configuration().trash(), now))
+        .filter(it -> isClassic(it) && it.pool().equals(group))
+        .filter(isDeletable(inventory, context.configuration(), context.inspected(), context.now()))
         .sorted(OLDEST_FIRST);
+  }
+
+  /// Whether nothing protects a snapshot. A valid one that a user moved to the trash keeps its time
+  /// there.
+  private static Predicate<Volume> isDeletable(
+      Inventory inventory, Configuration configuration, Set<String> inspected, Instant now) {
+    var misdated = VolumeSelection.misdatedNewest(inventory);
+    return it ->
+        isUnused(it)
+            && !inspected.contains(it.uuid())
+            && !misdated.contains(it.uuid())
+            && it.createdAt() != null
+            && !it.createdAt().isAfter(now)
+            && (isInvalid(it)
+                || !VolumeTags.isInTrash(it.tags())
+                || TrashPurger.isOfPolicy(it, configuration.trash(), now));
   }
 
   private static boolean isUnused(Volume snapshot) {

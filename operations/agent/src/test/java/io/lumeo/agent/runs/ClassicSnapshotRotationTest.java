@@ -10,10 +10,14 @@ import io.lumeo.agent.validation.IneffectiveSetting;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.testing.InMemoryStorageSystem;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -26,11 +30,15 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// A daily policy on a linear volume of 10 GiB, whose stores start at 2 GiB.
 class ClassicSnapshotRotationTest {
   private static final long GIB = AgentFixture.GIB;
   private static final String GROWTH = "growth: [{name: g, volume: vg0/x}]\n";
+  private static final String DELETE = "snapshot: {onOriginGrowth: delete}";
 
   @TempDir Path directory;
   private AgentFixture fixture;
@@ -233,6 +241,116 @@ class ClassicSnapshotRotationTest {
     apply(new Change.SetTags(held, new TreeSet<>(), hold));
     assertThat(grow().result()).isEqualTo(JobRunRecord.Result.DONE);
     assertThat(valid()).singleElement().extracting(Volume::sizeBytes).isEqualTo(12 * GIB);
+  }
+
+  @Test
+  void snapshotsThatAreBeingVerifiedOrThatAUserTrashedDoNotYield() throws Exception {
+    system.write(origin, 9 * GIB);
+    configure(7, DELETE, GROWTH);
+    days(3);
+    var oldest = valid().getFirst().uuid();
+    var context = fixture.on(AgentFixture.host(system));
+    context.inspected().add(oldest);
+    assertThat(new AutoExtendRun(context).run(system.inventory()).result())
+        .isEqualTo(JobRunRecord.Result.REFUSED);
+
+    apply(new Change.Trash(oldest, Duration.ofDays(7)));
+    assertThat(grow().result()).isEqualTo(JobRunRecord.Result.REFUSED);
+    assertThat(system.contents().snapshotsOf(origin)).hasSize(3);
+  }
+
+  /// The volume would grow to 12 GiB, and three stores then need 7.2 GiB.
+  @ParameterizedTest
+  @CsvSource({"15, 10, 10", "18, 10.6, 10.7", "21, 12, 12"})
+  void originGrowsOnlyAsFarAsItsSnapshotsCanStillRotate(int groupGib, double least, double most)
+      throws Exception {
+    createGroup(groupGib);
+    system.write(origin, 9 * GIB);
+    configure(7, DELETE, GROWTH);
+    days(2);
+    grow();
+
+    assertThat((double) system.contents().volume(origin).orElseThrow().sizeBytes() / GIB)
+        .isBetween(least, most);
+    if (most == 10) {
+      assertThat(fixture.records("snapshot.purge")).isEmpty();
+      assertThat(fixture.problems().of("host"))
+          .anyMatch(problem -> problem.code() == ProblemCode.EXTENSION_FAILED);
+    } else {
+      days(5);
+      assertThat(fixture.results("snapshot.create")).hasSize(8).containsOnly(AuditResult.DONE);
+    }
+  }
+
+  @Test
+  void snapshotsYieldOnceADayToAnExtensionThatKeepsFailing() throws Exception {
+    system.write(origin, 9 * GIB);
+    configure(7, DELETE, GROWTH);
+    days(1);
+    var failing =
+        new ForwardingStorageSystem(system) {
+          @Override
+          public PlanOutcome apply(Plan plan, ProgressMonitor progress)
+              throws StorageSystemException {
+            if (plan.change() instanceof Change.ExtendVolume) {
+              throw new StorageSystemException.CommandFailed("lvextend failed");
+            }
+            return super.apply(plan, progress);
+          }
+        };
+    for (var hour = 0; hour < 30; hour++) {
+      fixture.time.pass(Duration.ofHours(1));
+      new AutoExtendRun(fixture.on(AgentFixture.host(failing))).run(system.inventory());
+      assertThat(valid()).hasSize(1);
+      assertThat(fixture.records("snapshot.purge")).hasSize(1 + hour / 24);
+      assertThat(fixture.problems().of("host"))
+          .anyMatch(problem -> problem.code() == ProblemCode.EXTENSION_FAILED);
+    }
+
+    // A successful extension does not delay the next one.
+    fixture.time.pass(Duration.ofDays(1));
+    assertThat(grow().result()).isEqualTo(JobRunRecord.Result.DONE);
+    fixture.time.pass(Duration.ofHours(1));
+    system.write(origin, 5 * GIB / 4);
+    assertThat(grow().result()).isEqualTo(JobRunRecord.Result.DONE);
+    assertThat(valid().getFirst().sizeBytes()).isGreaterThan(12 * GIB);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"pool", "volume"})
+  void liveDataDisplacesTheOldestSnapshotsDownToTheMinimum(String target) throws Exception {
+    createGroup(31);
+    var isPool = target.equals("pool");
+    var live =
+        isPool
+            ? system.thinPool("vg0", "live", 10 * GIB, GIB / 16).thinVolume("live", "y", 50 * GIB)
+            : system.thickVolume("vg0", "live", 10 * GIB);
+    configure(4, "", "growth: [{name: g, %s: vg0/live, coolDown: 0s}]\n".formatted(target));
+    days(4);
+    var taken = valid().stream().map(Volume::uuid).toList();
+    system.write(live, 19 * GIB / 2);
+
+    assertThat(grow().result()).isEqualTo(JobRunRecord.Result.DONE);
+    assertThat(valid()).extracting(Volume::uuid).isEqualTo(taken.subList(1, 4));
+    for (var i = 0; i < 4; i++) {
+      system.write(live, 2 * GIB);
+      grow();
+    }
+    assertThat(valid()).extracting(Volume::uuid).isEqualTo(taken.subList(2, 4));
+  }
+
+  @Test
+  void mountPointRuleOnlyWarnsAboutAVolumeThatIsNotMounted() {
+    system.setMounted(origin, false);
+    var policies = "policies:\n" + policy("p", 7, "");
+    var rule = "growth: [{name: g, volume: vg0/*, mountPoint: /srv}]\n";
+
+    assertThat(
+            IneffectiveSetting.in(fixture.configure(policies + rule), List.of(system.contents())))
+        .noneMatch(IneffectiveSetting::isPermanent)
+        .anyMatch(it -> it.message().startsWith("policy 'p' may conflict with a growth rule"));
+    assertThat(obstacles(policies + GROWTH))
+        .anyMatch(it -> it.startsWith("policy 'p' cannot take effect"));
   }
 
   @Test

@@ -29,11 +29,14 @@ import java.time.Instant;
 import java.time.ZonedDateTime;
 import java.time.temporal.ChronoUnit;
 import java.time.temporal.IsoFields;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /// Runs the agent's snapshot, retention, trash and growth rounds for a year of writes, outages and
@@ -62,6 +65,9 @@ final class SimulatedYear {
   private Inventory inventory;
   private Instant next = Instant.EPOCH;
   private int runs;
+
+  /// Each measure of state after each run, in the first and in the second half of the year.
+  private final List<Map<String, List<Long>>> samples = List.of(new TreeMap<>(), new TreeMap<>());
 
   /// @param agent configured with one policy for the volume `data`
   SimulatedYear(AgentFixture agent, SimulatedStorage storage, Random random, boolean isTight)
@@ -109,6 +115,9 @@ final class SimulatedYear {
     while (now().isBefore(start.plus(YEAR))) {
       agent.time.passUntil(next);
       round(true);
+      if (maxRuns >= YEAR.toDays()) {
+        measure();
+      }
       work();
       var behind = Duration.between(now(), start.plus(YEAR.multipliedBy(runs).dividedBy(maxRuns)));
       if (behind.compareTo(MAX_OUTAGE) > 0) {
@@ -118,6 +127,55 @@ final class SimulatedYear {
       }
     }
     checkState();
+  }
+
+  private void measure() throws Exception {
+    var trash = inventory.volumes().stream().filter(it -> VolumeTags.isInTrash(it.tags()));
+    sample("trash", trash.count());
+    sample("volumes", (long) inventory.volumes().size());
+    sample("unfinished plans", (long) system.unfinishedPlans().size());
+    sample("unfinished runs", (long) agent.runs().inProgress("host").size());
+    var tables =
+        agent
+            .state()
+            .database()
+            .read(handle ->
+                handle
+                    .select("SELECT name FROM sqlite_master WHERE type = 'table'")
+                    .mapTo(String.class)
+                    .list());
+    tables.forEach(table -> sample(table, rows(table)));
+  }
+
+  private void sample(String measure, long value) {
+    var half = samples.get(now().isBefore(start.plus(YEAR.dividedBy(2))) ? 0 : 1);
+    half.computeIfAbsent(measure, _ -> new ArrayList<>()).add(value);
+  }
+
+  /// Checks, after a year without omitted runs, that the second half needed no more state than the
+  /// first. It compares medians, since an outage can send all snapshots to the trash at once.
+  ///
+  /// The run history and the audit index are kept for 400 days by design, so they may only grow at
+  /// a steady rate. `ledger_end` is pruned to 1,000 rows from time to time.
+  void checkPlateau() {
+    assertThat(samples.getLast()).containsKeys("trash", "run", "audit_record", "ledger_end");
+    samples
+        .getLast()
+        .forEach((measure, second) -> {
+          var first = samples.getFirst().getOrDefault(measure, List.of(0L));
+          switch (measure) {
+            case "run", "audit_record", "audit_target" ->
+                assertThat(second.getLast())
+                    .as(measure)
+                    .isLessThanOrEqualTo(first.getLast() * 9 / 4);
+            case "ledger_end" -> assertThat(median(second)).as(measure).isLessThanOrEqualTo(1200);
+            default -> assertThat(median(second)).as(measure).isLessThanOrEqualTo(median(first));
+          }
+        });
+  }
+
+  private static long median(List<Long> values) {
+    return values.stream().sorted().toList().get(values.size() / 2);
   }
 
   /// Most periods are quiet. The agent polls after each write.
@@ -260,14 +318,8 @@ final class SimulatedYear {
 
   /// Only the run history and the audit log may grow, and only with the runs.
   private void checkState() throws Exception {
-    var trash = configuration.trash();
     agent.time.pass(Duration.ofHours(2));
     round(false);
-    var inTrash =
-        Math.max(1, trash.thin().toHours()) + policy.retention().maxKept(policy.timetable());
-    assertThat(inventory.volumes())
-        .filteredOn(it -> VolumeTags.isInTrash(it.tags()))
-        .hasSizeLessThanOrEqualTo((int) inTrash);
     assertThat(valid()).hasSizeLessThanOrEqualTo(policy.retention().maxKept(policy.timetable()));
     assertThat(system.unfinishedPlans()).isEmpty();
     assertThat(agent.runs().inProgress("host")).isEmpty();
