@@ -41,6 +41,9 @@ class PinnedVolumesTest {
       await().until(() -> tier(admin) != null);
 
       cluster.lumeo(CREATE.formatted("hot", "256M"));
+      assertThat(cluster.lumeo("cluster tiers"))
+          .containsPattern("datanode-1 +512 MiB +0 B +0 B +256 MiB +no")
+          .containsPattern("hot +0 B +0 B +0% +yes");
       cluster.write("hot", 0, 1);
 
       assertThat(cluster.lumeo("volume show hot")).containsPattern("pinned: +yes");

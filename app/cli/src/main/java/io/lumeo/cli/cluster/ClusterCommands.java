@@ -265,7 +265,7 @@ public final class ClusterCommands {
       description = {
         "Add newly configured disks to a running datanode.",
         "First mount each disk on an empty directory, and list it under 'disks' in the"
-            + " datanode's configuration file.",
+            + " datanode's configuration file, with 'performance: true' for a fast disk.",
         "To grow an existing disk, raise its 'capacity'."
       })
   void addDisks(

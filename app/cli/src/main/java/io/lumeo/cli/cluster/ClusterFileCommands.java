@@ -71,7 +71,7 @@ public final class ClusterFileCommands {
       @Option(
               names = "--meta",
               paramLabel = "KEY=VALUE",
-              description = "Metadata to store with the file.")
+              description = "Metadata to store with the file, such as content-type=text/plain.")
           @Nullable Map<String, String> metadata,
       @Option(
               names = "--resumable",

@@ -43,7 +43,9 @@ final class TierReportFormatter {
           Column.number("ALL REPLICAS", volume -> HumanFormat.bytes(volume.totalBytes())),
           Column.number(
               "SHARE",
-              volume -> Math.round(100.0 * volume.performanceBytes() / volume.totalBytes()) + "%"),
+              volume ->
+                  Math.round(100.0 * volume.performanceBytes() / Math.max(1, volume.totalBytes()))
+                      + "%"),
           Column.text("PINNED", volume -> volume.pinned() ? "yes" : "no"));
 
   private TierReportFormatter() {}
@@ -64,6 +66,8 @@ final class TierReportFormatter {
       return;
     }
     printer.table(tiered, TIERS);
+    printer.line(
+        "VALID is the capacity of working fast disks, and THIN is data that is not pinned.");
     if (!report.volumes().isEmpty()) {
       printer.line("");
       printer.table(report.volumes(), VOLUMES);

@@ -62,7 +62,7 @@ final class PolicyOptions extends ConfigEditOptions {
       names = "--on-origin-growth",
       paramLabel = "ACTION",
       description =
-          "Whether to 'delete' or 'keep' classic LVM snapshots that prevent their volume's auto-extension.")
+          "Required with auto-extension of a classic LVM volume: 'delete' all its snapshots to extend it, or 'keep' them and let it fill up.")
   private SnapshotSettings.@Nullable OriginGrowth onOriginGrowth;
 
   @Option(

@@ -12,8 +12,8 @@ import java.util.Objects;
 /// The content of a cluster's performance tiers, for the CLI and REST API.
 ///
 /// @param datanodes all datanodes, with their disks and the space of their tier
-/// @param volumes the volumes with data in a performance tier, the largest part first; without
-///   snapshots and the trash
+/// @param volumes the volumes that are pinned or have data in a performance tier, the largest part
+///   first; without snapshots and the trash
 /// @param throttling the reason for each datanode that has throttled writers within the last minute
 public record TierReport(
     List<NodeView> datanodes, List<VolumeTierShare> volumes, List<ProblemView> throttling) {
@@ -31,7 +31,8 @@ public record TierReport(
             .filter(node -> node.role() == PeerIdentity.Role.DATANODE)
             .toList(),
         volumes.stream()
-            .filter(volume -> volume.tier() != null && !volume.snapshot() && !volume.trashed())
+            .filter(volume -> volume.tier() != null || volume.options().pinned())
+            .filter(volume -> !volume.snapshot() && !volume.trashed())
             .map(TierReport::share)
             .sorted(
                 Comparator.comparingLong(VolumeTierShare::performanceBytes)
@@ -45,7 +46,10 @@ public record TierReport(
   }
 
   private static VolumeTierShare share(VolumeInfo volume) {
-    var tier = Objects.requireNonNull(volume.tier());
+    var tier =
+        Objects.requireNonNullElse(
+            volume.tier(),
+            new VolumeInfo.TierShare(0, volume.mappedBytes() * volume.options().replicas()));
     return new VolumeTierShare(
         volume.uuid(),
         volume.name(),

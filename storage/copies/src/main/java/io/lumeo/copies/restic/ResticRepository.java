@@ -57,7 +57,7 @@ public final class ResticRepository {
   private final ObjectStore store;
   private final ResticKey key;
   private final InstantSource clock;
-  private final boolean provesPassword;
+  private final boolean isAuthentic;
 
   /// @param isMangled whether only a mangled form of the password fits
   private record UnlockedKey(ResticKey key, boolean isMangled) {}
@@ -80,7 +80,7 @@ public final class ResticRepository {
   private ResticRepository(ObjectStore store, UnlockedKey key, InstantSource clock) {
     this.store = store;
     this.key = key.key();
-    this.provesPassword = !key.isMangled();
+    this.isAuthentic = !key.isMangled();
     this.clock = clock;
   }
 
@@ -89,7 +89,7 @@ public final class ResticRepository {
   ///
   /// @throws Denied if it was opened with a mangled form
   public void requireAuthentic() throws Denied {
-    if (!provesPassword) {
+    if (!isAuthentic) {
       throw new Denied(
           "the repository %s opens only with a mangled form of the password, so someone else may have written it; use --volumes-only, or check it and change its password, as in 'Passwords that are not ASCII' in the manual"
               .formatted(store.name()));

@@ -215,8 +215,8 @@ public final class ReplicaPlacementPolicy {
                       + " use a thin volume, or add a disk or a datanode")
                   .formatted(volume, DatanodeSpaceAccounting.RESERVE_PERCENT);
           case PINNED ->
-              ("no space to pin all of %s in the performance tier; use a thin volume, or"
-                      + " add a fast disk")
+              ("no space to pin all of %s in the performance tier: each replica needs a datanode"
+                      + " with space on a fast disk; add one, or use fewer replicas or a thin volume")
                   .formatted(volume);
         });
   }

@@ -54,6 +54,20 @@ public final class DatanodeSpaceAccounting {
     return status;
   }
 
+  /// Returns the status for display. Its tier also reserves the pinned extents that were never
+  /// written, which the datanode does not know.
+  public DatanodeStatus statusWithReservations() {
+    var tier = status.performance();
+    return tier == null
+        ? status
+        : status.withPerformance(
+            new DatanodeStatus.TierUsage(
+                tier.validBytes(),
+                tier.thinUsedBytes(),
+                tier.thickUsedBytes(),
+                Math.max(tier.thickReservedBytes(), pinnedOrPlanned * geometry.extentBytes())));
+  }
+
   public void updateStatus(DatanodeStatus newStatus) {
     status = newStatus;
     validBytes = 0;

@@ -121,7 +121,7 @@ public final class ClusterMetadataRowMapper {
   public ClusterStatus.DatanodeInfo datanode(DatanodeRow node) {
     int extents = node.located.size();
     return new ClusterStatus.DatanodeInfo(
-        node.status(),
+        node.space.statusWithReservations(),
         node.up,
         node.mode,
         node.space.view(tables.profile),

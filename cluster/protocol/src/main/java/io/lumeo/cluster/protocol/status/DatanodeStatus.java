@@ -24,6 +24,12 @@ public record DatanodeStatus(
     List<DiskStatus> disks,
     @Nullable TierUsage performance) {
 
+  /// Returns a copy with another usage of the performance tier.
+  public DatanodeStatus withPerformance(@Nullable TierUsage performance) {
+    return new DatanodeStatus(
+        node, address, host, zone, incarnation, version, thinUsedBytes, disks, performance);
+  }
+
   /// Returns the usage of the performance tier, which is zero if all its disks have failed. Empty
   /// if the datanode has no such disk.
   public Optional<TierUsage> tier() {
