@@ -50,11 +50,17 @@ public interface NbdExport extends Closeable {
     return List.of();
   }
 
-  /// The volume's holders as this server last saw them. They are current at the server with the
-  /// lease once a forced detach has returned. It is called for every request, and must not block.
+  /// The volume's holders as this server last saw them. It is called for every request, and must
+  /// not block.
   default VolumeHolders holders() {
     return VolumeHolders.NONE;
   }
+
+  /// Waits until [#holders] reflects every forced detach that has returned, if this server has the
+  /// lease. It is called for every change, and blocks only while the lease may have expired.
+  ///
+  /// @throws IOException if the lease is lost
+  default void confirmHolders() throws IOException {}
 
   /// Makes this the only server that can write the volume, until another asks.
   ///

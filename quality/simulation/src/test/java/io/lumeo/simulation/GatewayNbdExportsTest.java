@@ -13,10 +13,14 @@ import io.lumeo.cluster.gateway.GatewayNbdExports;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportInfo;
+import io.lumeo.nbd.NbdExportName;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.nbd.server.NbdServer;
+import io.lumeo.nbd.writer.HolderRegistry;
+import io.lumeo.nbd.writer.NbdPeer;
 import io.lumeo.simulation.SimulatedCluster.Shape;
 import io.lumeo.storage.naming.IoLimitTags;
 import io.lumeo.testing.TestTimeouts;
@@ -33,6 +37,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -155,6 +160,39 @@ class GatewayNbdExportsTest {
         write(second, 0, BLOCK, 2);
       }
     });
+  }
+
+  @Test
+  void writeAfterAForcedDetachFailsBeforeItsGatewayHasHeardOfIt() throws Exception {
+    var exports = new GatewayNbdExports(cluster.gateway("gateway-1"));
+    var peer = new NbdPeer("client", "host", NbdPeer.Trust.REMOTE, null, null, () -> {});
+    var name = new NbdExportName(false, false, true, "data", "");
+    var guest = new AtomicReference<BlockDevice>();
+    try (var registry = new HolderRegistry(exports.holderStore(), Duration.ZERO)) {
+      beside(() -> {
+        guest.set(registry.connect(exports.openReconnecting("data"), name, true, peer));
+        write(guest.get(), 0, BLOCK, 1);
+        guest.get().flush();
+      });
+      cluster.partition(List.of("gateway-1"), cluster.names(PeerIdentity.Role.MASTER));
+      var held = cluster.state().holders("data");
+      cluster.submit(
+          new ClusterVolumeChange.SetHolders("data", held, held.detach(_ -> true), true));
+
+      var late = new FutureTask<>(() -> write(guest.get(), 0, BLOCK, 2));
+      var writer = Thread.ofPlatform().daemon().start(late);
+      Awaitility.await()
+          .atMost(TestTimeouts.HANG)
+          .until(() -> writer.getState() == Thread.State.WAITING);
+      cluster.network.heal();
+
+      beside(() -> {
+        assertThatThrownBy(late::get).hasCauseInstanceOf(StorageException.Denied.class);
+        try (var export = exports.open("data")) {
+          assertThat(read(export.device(), 0, BLOCK)).isEqualTo(filled(BLOCK, 1));
+        }
+      });
+    }
   }
 
   @Test

@@ -39,10 +39,10 @@ final class GatewayLease {
   private final ArrayDeque<PendingClose> closing = new ArrayDeque<>();
   private List<CompletableFuture<Ack>> unconfirmed = new ArrayList<>();
   private Supplier<@Nullable GatewayWriteSession> witness = () -> null;
-  private VolumeLease id;
+  private volatile VolumeLease id;
   private boolean resuming;
   private String name;
-  private long validUntil;
+  private volatile long validUntil;
   private boolean witnessCheckRunning;
 
   GatewayLease(
@@ -97,6 +97,7 @@ final class GatewayLease {
     this.witness = witness;
   }
 
+  /// Thread-safe.
   boolean isValid() {
     return !hasEnded() && (id.epoch() == 0 || validUntil - context.loop().nanos() > 0);
   }

@@ -168,6 +168,11 @@ public final class GatewayNbdExports implements NbdExportProvider {
     }
 
     @Override
+    public void confirmHolders() throws IOException {
+      GatewayFutures.await(device.shared().confirmLease());
+    }
+
+    @Override
     public void acquireLease() throws IOException {
       GatewayFutures.await(device.shared().acquireLease());
     }

@@ -164,6 +164,16 @@ public final class MigratableVolume {
     return location.holders();
   }
 
+  /// As [GatewayLease#confirm]. A standby has nothing to confirm.
+  CompletableFuture<Ack> confirmLease() {
+    return run(
+        volume ->
+            volume.heldLease().isValid()
+                ? GatewayContext.done()
+                : context.onLoop(volume.heldLease()::confirm),
+        GatewayContext::done);
+  }
+
   /// Runs `action` once this gateway holds the lease. A gateway whose clients only read gives it up
   /// at once.
   <T> CompletableFuture<T> withLease(Function<AttachedVolume, CompletableFuture<T>> action) {

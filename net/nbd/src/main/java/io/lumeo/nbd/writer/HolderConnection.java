@@ -254,6 +254,9 @@ public final class HolderConnection implements BlockDevice {
         }
       }
     }
+    if (refusal == null) {
+      export.confirmHolders(); // the change would otherwise be applied when the lease is resumed
+    }
     begun.incrementAndGet();
     try {
       requireWritable(); // after the count, so that a successor either waits for it or stops it
