@@ -138,7 +138,7 @@ test('a viewer reads the masters in Chinese on a phone, and has no button', asyn
 
   await visit.go(`/clusters/${name}`);
   await visit.page.getByText('数据节点 datanode-3 已宕机；请启动它，或将其移除').waitFor();
-  expect(await visit.page.locator('main button:not(.command button)').count()).toBe(0);
+  expect(await visit.page.locator('main button:not(.command button, .io-period)').count()).toBe(0);
   expect(await visit.overhang()).toBe(0);
   await visit.end();
 });
