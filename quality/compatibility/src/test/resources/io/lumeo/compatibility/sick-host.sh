@@ -93,6 +93,7 @@ volumes() {
   plain vg origin 8M
   lvcreate -s -L 1M -n lost --addtag lumeo.managed vg/origin
   lvcreate -s -L 2M -n filling vg/origin
+  lvcreate -s -L 4M -n recent vg/origin
   now=$(date +%s)
   date -s "@$((now - 30 * 86400))"
   lvcreate -s -L 4M -n old vg/origin
