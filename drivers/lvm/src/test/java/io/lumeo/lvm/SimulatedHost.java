@@ -907,9 +907,13 @@ public final class SimulatedHost implements CommandRunner {
     }
     change(a);
     sequence++;
+    var usedBytes =
+        lv.copiedBytes > 0
+            ? storeBytes(lv.copiedBytes)
+            : Math.round(Double.parseDouble(lv.data) / 100 * lv.extents * EXTENT);
     lv.extents = lv.kind.equals("snapshot") ? usableExtents(lv.origin, extents) : extents;
-    if (lv.copiedBytes > 0 && !lv.invalid) {
-      setUsage(lv, storeBytes(lv.copiedBytes));
+    if (lv.kind.equals("snapshot") && !lv.invalid) {
+      setUsage(lv, usedBytes);
     }
     return ok("");
   }

@@ -219,18 +219,25 @@ public record AutoExtendCandidate(
         facts.obstacle());
   }
 
-  /// Whether a decision leaves the object above its threshold only for lack of free space.
+  /// Whether a decision leaves the object above its threshold only for lack of free space. A
+  /// forecast alone never counts, so it displaces no snapshot.
   boolean lacksSpace(AutoExtendDecision decision) {
     if (decision instanceof AutoExtendDecision.Grow grow) {
       var ample =
           new AutoExtendInputs.BackingSpace(
               0, NO_LIMIT_BYTES, facts.backingSpace().unitBytes(), 1, 0, List.of());
-      return facts.usage().usedBytes() * 100.0 >= (double) grow.toBytes() * rule.thresholdPercent()
+      return reachesThresholdOf(grow.toBytes())
           && AutoExtendPolicy.decide(with(facts.usage(), ample, null), rule, Instant.EPOCH)
               instanceof AutoExtendDecision.Grow wanted
           && wanted.toBytes() > grow.toBytes();
     }
-    return decision instanceof AutoExtendDecision.Blocked blocked && blocked.missingBytes() > 0;
+    return decision instanceof AutoExtendDecision.Blocked blocked
+        && blocked.missingBytes() > 0
+        && reachesThresholdOf(facts.usage().sizeBytes());
+  }
+
+  private boolean reachesThresholdOf(long sizeBytes) {
+    return facts.usage().usedBytes() * 100.0 >= (double) sizeBytes * rule.thresholdPercent();
   }
 
   /// Whether it would be extended if its volume group had `moreBytes` more free space.

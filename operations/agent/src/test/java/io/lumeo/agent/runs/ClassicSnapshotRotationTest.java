@@ -10,6 +10,7 @@ import io.lumeo.agent.validation.IneffectiveSetting;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.policies.AutoExtendTargetKind;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.StorageSystemException;
@@ -24,6 +25,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
@@ -86,6 +89,25 @@ class ClassicSnapshotRotationTest {
 
   private JobRunReport grow() throws Exception {
     return new AutoExtendRun(fixture.on(AgentFixture.host(system))).run(system.inventory());
+  }
+
+  private void growDuringBurst(Duration timeToFull) throws Exception {
+    var burst =
+        new ForecastSource() {
+          @Override
+          public OptionalLong fillBytesPerHour(
+              String host, String uuid, AutoExtendTargetKind target) {
+            return OptionalLong.of(10 * GIB);
+          }
+
+          @Override
+          public Optional<Duration> timeToFull(
+              String host, String uuid, AutoExtendTargetKind target) {
+            return Optional.of(timeToFull);
+          }
+        };
+    var context = new JobRunContext(AgentFixture.host(system), fixture.state(), burst, () -> false);
+    new AutoExtendRun(context).run(system.inventory());
   }
 
   private List<Volume> valid() {
@@ -198,6 +220,35 @@ class ClassicSnapshotRotationTest {
     assertThat(valid().getFirst().data().sizeBytes()).isGreaterThan(10 * GIB);
     assertThat(grow().lines()).isEmpty();
     assertThat(fixture.problems().of("host")).isEmpty();
+  }
+
+  @Test
+  void burstExtendsAStoreOnlyIfItIsAboutToFillIt() throws Exception {
+    configure(7, "", "");
+    days(1);
+    system.write(origin, GIB / 4);
+    growDuringBurst(Duration.ofMinutes(10));
+    assertThat(valid().getFirst().data().sizeBytes()).isEqualTo(2 * GIB);
+
+    growDuringBurst(Duration.ofSeconds(30));
+    assertThat(valid().getFirst().data().sizeBytes())
+        .isBetween(2 * GIB * 120 / 100, 2 * GIB * 121 / 100);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "growth: [{name: g, volume: vg0/y}]\n"})
+  void forecastAloneDisplacesNoSnapshot(String sections) throws Exception {
+    createGroup(21);
+    system.thickVolume("vg0", "y", GIB / 2);
+    configure(4, "", sections);
+    days(4);
+    system.write(origin, GIB / 4);
+    for (var i = 0; i < 10; i++) {
+      growDuringBurst(Duration.ofSeconds(30));
+    }
+
+    assertThat(fixture.results("grow.snapshot-store")).contains(AuditResult.DONE);
+    assertThat(valid()).hasSize(4);
   }
 
   @Test

@@ -121,7 +121,8 @@ public record GrowthSettings(
           .withCheck(GrowthSettings::checkMaximum);
 
   /// The rule for the classic snapshots that Lumeo created and that no configured rule matches. It
-  /// has no cool-down, because a full store loses its snapshot.
+  /// has no cool-down, because a full store loses its snapshot. Its lead time is short, because
+  /// stores never shrink and almost any burst of writes would fill them within an hour.
   public static final GrowthSettings DEFAULT_STORE_RULE =
       new GrowthSettings(
           "default-store",
@@ -133,7 +134,7 @@ public record GrowthSettings(
           Optional.empty(),
           Duration.ZERO,
           new SizeOrPercent.Percent(5),
-          Duration.ofHours(1),
+          Duration.ofMinutes(1),
           List.of(),
           Optional.empty());
 
