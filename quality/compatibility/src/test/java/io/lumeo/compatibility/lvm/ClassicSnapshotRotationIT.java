@@ -43,7 +43,9 @@ class ClassicSnapshotRotationIT {
       guest.shell(
           "vgremove -q vg; vgcreate -q -s 1m vg %s; lvcreate -q -y -L 50M -n x vg",
           guest.rig.disk(0));
-      guest.mountNew("ext4", "x");
+      // Lazy initialization would write 3 MiB at a random moment, and overflow a store.
+      guest.shell("mkfs.ext4 -q -E lazy_itable_init=0,lazy_journal_init=0 /dev/vg/x; mkdir /mnt/x");
+      guest.mount("x");
       guest.shell("dd if=/dev/zero of=/mnt/x/file bs=1M count=2 conv=fsync");
       Files.writeString(
           directory.resolve("lumeo.yaml"),
