@@ -2,6 +2,7 @@ package io.lumeo.filesystem;
 
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
+import io.lumeo.common.RetryWindow;
 import io.lumeo.common.text.HumanFormat;
 import java.io.File;
 import java.io.FileInputStream;
@@ -15,10 +16,12 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -29,6 +32,8 @@ public record FileSystemTools(ExternalToolRunner tools) {
   private static final int BLKID_NOTHING_FOUND = 2;
   private static final int FSCK_ERRORS_LEFT = 4;
   private static final int CAP_SYS_RESOURCE = 24;
+  private static final Duration UNMOUNT_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration UNMOUNT_INTERVAL = Duration.ofMillis(200);
 
   /// Signatures are within this distance of either end of a device.
   private static final int SIGNATURE_BYTES = 1 << 20;
@@ -168,14 +173,35 @@ public record FileSystemTools(ExternalToolRunner tools) {
 
   /// Unmounts without accessing the mount point, which fails or hangs if the device is dead.
   ///
-  /// @throws StorageException.Busy if it has open files
+  /// Tries again for a few seconds, because a file system without users can be busy for a moment:
+  /// during a `statfs`, such as that of Lumeo's monitoring, and while a new process holds copies of
+  /// its parent's file descriptors. Stops if the mount is gone after a pause: another may be below
+  /// it.
+  ///
+  /// @param mountPoint a canonical path
+  /// @throws StorageException.Busy if it keeps open files
   public void unmount(String mountPoint) throws IOException {
-    var outcome = tools.run(MOUNT, List.of("umount", "--no-canonicalize", mountPoint));
-    if (outcome.exitCode() != 0) {
-      throw new StorageException.Busy(
-          "cannot unmount %s: %s; close any open files on it"
-              .formatted(mountPoint, outcome.reason()));
-    }
+    unmount(mountPoint, new RetryWindow(UNMOUNT_TIMEOUT, UNMOUNT_INTERVAL)::awaitNextAttempt);
+  }
+
+  /// @param awaitNextAttempt pauses after a failure, or returns false to give up
+  void unmount(String mountPoint, BooleanSupplier awaitNextAttempt) throws IOException {
+    var device = deviceAt(mountPoint);
+    do {
+      var outcome = tools.run(MOUNT, List.of("umount", "--no-canonicalize", mountPoint));
+      if (outcome.exitCode() == 0) {
+        return;
+      }
+      if (device.isEmpty() || !awaitNextAttempt.getAsBoolean()) {
+        throw new StorageException.Busy(
+            "cannot unmount %s: %s; close any open files on it"
+                .formatted(mountPoint, outcome.reason()));
+      }
+    } while (deviceAt(mountPoint).equals(device));
+  }
+
+  private static Optional<String> deviceAt(String mountPoint) throws IOException {
+    return MountTable.read().at(mountPoint).map(MountEntry::device);
   }
 
   /// Removes a mount from the namespace, even if it has open files.

@@ -1,6 +1,7 @@
 package io.lumeo.filesystem;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
@@ -9,7 +10,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -140,6 +143,37 @@ class FileSystemToolsIT {
           .hasSize(1);
     }
     process.onExit().join();
+  }
+
+  /// As in ydb-platform/nbs#4389 and gcs-fuse-csi-driver#1497.
+  @Test
+  void unmountWaitsForAUserThatIsAboutToLeave() throws IOException {
+    var mount = mount(FileSystemType.EXT4);
+
+    try (var user = Files.newOutputStream(mountPoint.resolve("f"))) {
+      tools.unmount(mount.target(), retryAfter(user::close));
+    }
+
+    assertThat(MountTable.read().of(device)).isEmpty();
+  }
+
+  @Test
+  void waitingUnmountLeavesTheFileSystemBelowAlone() throws IOException {
+    var below = mount(FileSystemType.EXT4);
+    sh("mount -t tmpfs none mnt");
+
+    try (var _ = Files.newOutputStream(mountPoint.resolve("f"))) {
+      tools.unmount(below.target(), retryAfter(() -> sh("umount --lazy mnt")));
+    }
+
+    assertThat(MountTable.read().at(below.target())).contains(below);
+  }
+
+  private static BooleanSupplier retryAfter(ThrowingCallable action) {
+    return () -> {
+      assertThatCode(action).doesNotThrowAnyException();
+      return true;
+    };
   }
 
   /// After an unmount, a frozen file system could not be thawed.

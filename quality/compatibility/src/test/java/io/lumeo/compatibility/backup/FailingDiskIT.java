@@ -8,6 +8,7 @@ import io.lumeo.compatibility.LumeoUpProcess;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.MetadataFileCorruptor;
 import io.lumeo.testing.rig.SmallTmpfs;
+import io.lumeo.testing.rig.TestMountCleaner;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.Closeable;
@@ -282,7 +283,7 @@ class FailingDiskIT {
       rig.ok("pool move " + moved); // as after an interruption
 
     } finally {
-      ExternalTool.named("umount").run(rig.pool).expectSuccess();
+      TestMountCleaner.unmount(rig.pool);
     }
 
     assertThat(Arrays.mismatch(BackupRig.content(moved, "v"), content)).isEqualTo(-1);

@@ -27,6 +27,7 @@ import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.rig.LastRelease;
+import io.lumeo.testing.rig.TestMountCleaner;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -87,7 +88,7 @@ class MasterMetadataFaultsIT {
   @AfterEach
   void close() {
     cluster.close();
-    mounts.forEach(mount -> run("umount", mount));
+    mounts.forEach(TestMountCleaner::unmount);
   }
 
   @Test
