@@ -37,6 +37,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.UnmatchedArgumentException;
 
@@ -142,10 +143,24 @@ public final class LumeoCommand {
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setExpandAtFiles(false) // `@name` is a name, not a file of unchecked arguments
         .setUsageHelpWidth(USAGE_WIDTH)
+        .setExecutionStrategy(LumeoCommand::execute)
         .setParameterExceptionHandler(lumeo.usageErrorHandler())
         .setExecutionExceptionHandler((e, _, _) -> lumeo.fail(e));
     HelpLayout.applyTo(line);
     return line;
+  }
+
+  /// With `--help`, picocli ignores an unknown command, and would print the help of its group.
+  private static int execute(ParseResult parsed) {
+    for (var command : parsed.asCommandLineList()) {
+      var unmatched = command.getUnmatchedArguments();
+      if (!command.getSubcommands().isEmpty()
+          && !unmatched.isEmpty()
+          && !unmatched.getFirst().startsWith("-")) {
+        throw new UnmatchedArgumentException(command, unmatched);
+      }
+    }
+    return new CommandLine.RunLast().execute(parsed);
   }
 
   /// Completes a large group, which sets `addMethodSubcommands = false` because reading the

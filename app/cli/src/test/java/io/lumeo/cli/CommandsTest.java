@@ -673,6 +673,8 @@ class CommandsTest {
           rm nothing --yes          | 3 | volume nothing does not exist
           pool lst                      | 2 | unknown command 'lst' (did you mean 'list'?)
           restore v                     | 2 | 'lumeo trash restore' undoes a deletion
+          pond --help                   | 2 | unknown command 'pond'; see 'lumeo --help'
+          help pool lst                 | 2 | unknown command 'lst' (did you mean 'list'?)
           pond                          | 2 | unknown command 'pond'; see 'lumeo --help'
           --dir here volume list        | 2 | unknown option '--dir'; put a command's options after the command; see 'lumeo --help'
           pool delete                   | 2 | unknown command 'delete'; see
