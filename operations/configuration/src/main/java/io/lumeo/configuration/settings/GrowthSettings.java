@@ -90,22 +90,21 @@ public record GrowthSettings(
           .withDefault(
               "step", STEP, "20%", "the increment, as a size or a percentage of the current size")
           .optional("maximum", ConfigScalarTypes.SIZE, "the maximum size")
-          .withDefault(
+          .optional(
               "coolDown",
               ConfigScalarTypes.DURATION,
-              "10m",
-              "the minimum time between extensions, unless space would run out first")
+              "the minimum time between extensions, unless space would run out first"
+                  + " (default: 10m; 0s for classic snapshots)")
           .withDefault(
               "reserve",
               ConfigScalarTypes.AMOUNT,
               "5%",
               "the space to always leave free in the volume group")
-          .withDefault(
+          .optional(
               "leadTime",
               ConfigScalarTypes.DURATION,
-              "1h",
               "extend before the threshold is reached if space is forecast to run out"
-                  + " within this time")
+                  + " within this time (default: 1h; 1m for classic snapshots)")
           .list(
               "spareDevices",
               ConfigScalarTypes.PATH.map(Path::toString),
@@ -115,14 +114,17 @@ public record GrowthSettings(
           .exactlyOneOf("pool", "volume", "store")
           .computed("target", GrowthSettings::targetOf)
           .computed("thresholdPercent", GrowthSettings::thresholdOf)
+          .computed("coolDown", GrowthSettings::coolDownOf)
+          .computed("leadTime", GrowthSettings::leadTimeOf)
           .withCheck(AutoExtendRuleScope::check)
           .withCheck(GrowthSettings::checkTarget)
           .withCheck(GrowthSettings::checkDelegated)
           .withCheck(GrowthSettings::checkMaximum);
 
-  /// The rule for the classic snapshots that Lumeo created and that no configured rule matches. It
-  /// has no cool-down, because a full store loses its snapshot. Its lead time is short, because
-  /// stores never shrink and almost any burst of writes would fill them within an hour.
+  /// The rule for the classic snapshots that Lumeo created and that no configured rule matches. A
+  /// configured `store:` rule has the same defaults. It has no cool-down, because a full store
+  /// loses its snapshot. Its lead time is short, because stores never shrink and almost any burst
+  /// of writes would fill them within an hour.
   public static final GrowthSettings DEFAULT_STORE_RULE =
       new GrowthSettings(
           "default-store",
@@ -179,7 +181,21 @@ public record GrowthSettings(
   }
 
   private static int thresholdOf(ConfigValues values) {
-    return values.find("threshold", Integer.class).orElse(values.has("store") ? 70 : 80);
+    return values
+        .find("threshold", Integer.class)
+        .orElse(values.has("store") ? DEFAULT_STORE_RULE.thresholdPercent() : 80);
+  }
+
+  private static Duration coolDownOf(ConfigValues values) {
+    return values
+        .find("coolDown", Duration.class)
+        .orElse(values.has("store") ? DEFAULT_STORE_RULE.coolDown() : Duration.ofMinutes(10));
+  }
+
+  private static Duration leadTimeOf(ConfigValues values) {
+    return values
+        .find("leadTime", Duration.class)
+        .orElse(values.has("store") ? DEFAULT_STORE_RULE.leadTime() : Duration.ofHours(1));
   }
 
   private static void checkTarget(ConfigValues values) {

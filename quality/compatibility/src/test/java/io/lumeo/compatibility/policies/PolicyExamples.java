@@ -84,6 +84,7 @@ final class PolicyExamples {
         growth:
           - {name: pool, pool: vg/thin, coolDown: 0s}
         %s
+        %s
         """
             .formatted(
                 any(random, "@hourly", "@daily", "@weekly", "30 2 * * *", "0 8,20 * * 1-5"),
@@ -101,7 +102,8 @@ final class PolicyExamples {
                 any(random, "", ", onOriginGrowth: delete", ", onOriginGrowth: keep"),
                 any(random, "0s", "1d", "7d"),
                 any(random, "0s", "10m", "7d"),
-                any(random, "", "  - {name: data, volume: vg/data, coolDown: 0s}"));
+                any(random, "", "  - {name: data, volume: vg/data, coolDown: 0s}"),
+                any(random, "", "  - {name: stores, store: '*'}"));
   }
 
   private static String any(Random random, String... values) {

@@ -14,11 +14,13 @@ import io.lumeo.agent.validation.IneffectiveSetting;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.GrowthSettings;
 import io.lumeo.configuration.settings.SnapshotSettings;
+import io.lumeo.policies.AutoExtendTargetKind;
 import io.lumeo.policies.RetentionCalendarPeriod;
 import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
@@ -34,10 +36,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /// Runs the agent's snapshot, retention, trash and growth rounds for a year of writes, outages and
 /// restarts, and compares the snapshots after each round with a model of the policy's summary.
@@ -91,7 +96,7 @@ final class SimulatedYear {
         new JobRunContext(
             AgentFixture.host(system),
             agent.state(),
-            ForecastSource.none(),
+            new BurstForecasts(),
             clock::recentJump,
             Set.of(),
             () -> false);
@@ -217,9 +222,16 @@ final class SimulatedYear {
   private void grow() throws Exception {
     var before = volume();
     var valid = valid();
+    var stores = stores();
     if (!growth.run(inventory).lines().isEmpty()) {
       inventory = system.inventory();
     }
+    stores()
+        .forEach((uuid, store) -> {
+          if (store.sizeBytes() > stores.getOrDefault(uuid, store).sizeBytes()) {
+            assertThat(store.ratio()).as("a burst inflates no store").isGreaterThan(0.5);
+          }
+        });
     var isClassic = before.kind() == Volume.Kind.THICK;
     if (isClassic && volume().sizeBytes() > before.sizeBytes() && !valid.isEmpty()) {
       assertThat(policy.settings().snapshot().onOriginGrowth())
@@ -356,6 +368,13 @@ final class SimulatedYear {
         .toList();
   }
 
+  /// The usage of each classic snapshot's store, by uuid.
+  private Map<String, SpaceUsage> stores() {
+    return inventory.volumes().stream()
+        .filter(it -> it.kind() == Volume.Kind.CLASSIC_SNAPSHOT && it.data() != null)
+        .collect(Collectors.toMap(Volume::uuid, it -> Objects.requireNonNull(it.data())));
+  }
+
   private Volume volume() {
     return inventory.volumes().stream()
         .filter(it -> it.name().equals("data"))
@@ -365,5 +384,26 @@ final class SimulatedYear {
 
   private Instant now() {
     return agent.time.instant();
+  }
+
+  /// The worst case for stores: each poll finds a burst that overwrites 1 % of the volume a minute.
+  private final class BurstForecasts implements ForecastSource {
+    @Override
+    public OptionalLong fillBytesPerHour(String host, String uuid, AutoExtendTargetKind target) {
+      return target == AutoExtendTargetKind.SNAPSHOT_STORE
+          ? OptionalLong.of(bytesPerMinute() * 60)
+          : OptionalLong.empty();
+    }
+
+    @Override
+    public Optional<Duration> timeToFull(String host, String uuid, AutoExtendTargetKind target) {
+      return Optional.ofNullable(stores().get(uuid))
+          .map(store -> (store.sizeBytes() - store.usedBytes()) * 60 / bytesPerMinute())
+          .map(Duration::ofSeconds);
+    }
+
+    private long bytesPerMinute() {
+      return volume().sizeBytes() / 100;
+    }
   }
 }
