@@ -22,6 +22,11 @@ public final class AutoExtendPolicy {
   /// The most extra steps for a fast fill, so that a burst cannot take the whole group.
   private static final int MAX_EXTRA_STEPS = 3;
 
+  /// The usage from which a forecast triggers an extension. It bounds the size by what is stored,
+  /// however wrong the forecast is. It must exceed dm-thin's metadata reserve of 10 %, which counts
+  /// as used and grows with each extension.
+  private static final int MIN_FORECAST_USAGE_PERCENT = 25;
+
   /// The step for a system that only takes percentages, when the rule gives a size.
   private static final int DELEGATED_STEP_PERCENT = 20;
 
@@ -198,13 +203,11 @@ public final class AutoExtendPolicy {
 
   /// Returns the reason to extend, or null if there is none.
   private @Nullable String trigger() {
-    var size = inputs.usage().sizeBytes();
-    var limit = ByteMath.percent(size, rule.thresholdPercent());
-    if (size > 0 && inputs.usage().usedBytes() >= limit) {
+    if (isUsedTo(rule.thresholdPercent())) {
       return "%s is %s full, at or over %d %%"
           .formatted(inputs.name(), fill(), rule.thresholdPercent());
     }
-    if (size > 0 && isFullWithin(rule.leadTime())) {
+    if (isUsedTo(MIN_FORECAST_USAGE_PERCENT) && isFullWithin(rule.leadTime())) {
       return "%s is %s full and may be full in %s, within the lead time of %s"
           .formatted(
               inputs.name(),
@@ -215,16 +218,25 @@ public final class AutoExtendPolicy {
     return null;
   }
 
+  private boolean isUsedTo(int percent) {
+    var size = inputs.usage().sizeBytes();
+    return size > 0 && inputs.usage().usedBytes() >= ByteMath.percent(size, percent);
+  }
+
   private String noActionReason() {
     var end = timeToFull();
-    return "%s is %s full, below %d %%%s"
+    return "%s is %s full, below %d %%%s%s"
         .formatted(
             inputs.name(),
             fill(),
             rule.thresholdPercent(),
             end.equals(NEVER)
                 ? ""
-                : ", and full in %s at the earliest".formatted(HumanFormat.duration(end)));
+                : ", and full in %s at the earliest".formatted(HumanFormat.duration(end)),
+            isFullWithin(rule.leadTime())
+                ? "; a forecast extends it only from %d %% full"
+                    .formatted(MIN_FORECAST_USAGE_PERCENT)
+                : "");
   }
 
   /// The remaining cool-down. A growth in the future came from a wrong clock and is ignored.

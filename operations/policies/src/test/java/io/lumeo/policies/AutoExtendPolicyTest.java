@@ -80,6 +80,39 @@ class AutoExtendPolicyTest {
   }
 
   @Test
+  void forecastDoesNotExtendWhatIsNearlyEmpty() {
+    assertThat(decide(pool(100, 24).timeToFull(Duration.ofMinutes(3))))
+        .isEqualTo(
+            new NoAction(
+                "vg0/pool0 is 24 % full, below 80 %, and full in 3 min at the earliest;"
+                    + " a forecast extends it only from 25 % full"));
+    assertThat(decide(pool(100, 25).timeToFull(Duration.ofMinutes(3)))).isInstanceOf(Grow.class);
+  }
+
+  /// dm-thin counts a tenth of its metadata, up to 16 MiB, as used. So each extension looks like a
+  /// burst to the poll that follows it, which once grew a pool's metadata from 20 MiB to 16 GiB.
+  @SeededTest(seeds = 20, nightly = 100)
+  void extensionsDoNotCauseEachOther(Random random) {
+    var content = random.nextLong(1, 16 * MIB);
+    var metadata =
+        pool(0, 0)
+            .target(AutoExtendTargetKind.POOL_METADATA)
+            .rule(step(new SizeOrPercent.Percent(10)))
+            .filling(random.nextLong(GIB));
+    metadata.size = 20 * MIB;
+    metadata.used = content + 2 * MIB;
+
+    while (decide(metadata) instanceof Grow grow) {
+      var used = content + Math.min(grow.toBytes() / 10, 16 * MIB);
+      metadata.grownAt(NOW).filling((used - metadata.used) * 3600 * random.nextInt(1, 20));
+      metadata.size = grow.toBytes();
+      metadata.used = used;
+    }
+
+    assertThat(metadata.size).isLessThanOrEqualTo(Math.max(20 * MIB, 6 * metadata.used));
+  }
+
+  @Test
   void itWaitsForItsCoolDownUnlessItWouldBeFullBefore() {
     var hot = pool(100, 85).grownAt(NOW.minus(Duration.ofMinutes(3)));
     assertThat(decide(hot))
@@ -413,6 +446,9 @@ class AutoExtendPolicyTest {
     switch (decision) {
       case Grow(var from, var to, var taken, var reason) -> {
         assertThat(from).isEqualTo(size);
+        assertThat(facts.usage().usedBytes())
+            .as(reason)
+            .isGreaterThanOrEqualTo(size * Math.min(25, rule.thresholdPercent()) / 100);
         assertThat(to).as(reason).isGreaterThan(size);
         assertThat((to - size) % unit).isZero();
         assertThat(taken).isGreaterThanOrEqualTo((to - size) * copies);

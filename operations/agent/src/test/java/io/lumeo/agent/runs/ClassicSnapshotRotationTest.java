@@ -226,7 +226,7 @@ class ClassicSnapshotRotationTest {
   void burstExtendsAStoreOnlyIfItIsAboutToFillIt() throws Exception {
     configure(7, "", "");
     days(1);
-    system.write(origin, GIB / 4);
+    system.write(origin, 3 * GIB / 4);
     growDuringBurst(Duration.ofMinutes(10));
     assertThat(valid().getFirst().data().sizeBytes()).isEqualTo(2 * GIB);
 
@@ -242,7 +242,7 @@ class ClassicSnapshotRotationTest {
     system.thickVolume("vg0", "y", GIB / 2);
     configure(4, "", sections);
     days(4);
-    system.write(origin, GIB / 4);
+    system.write(origin, 3 * GIB / 4);
     for (var i = 0; i < 10; i++) {
       growDuringBurst(Duration.ofSeconds(30));
     }

@@ -103,7 +103,7 @@ public record GrowthSettings(
           .optional(
               "leadTime",
               ConfigScalarTypes.DURATION,
-              "extend before the threshold is reached if space is forecast to run out"
+              "extend from 25% usage, before the threshold, if space is forecast to run out"
                   + " within this time (default: 1h; 1m for classic snapshots)")
           .list(
               "spareDevices",
